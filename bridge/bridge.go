@@ -12,6 +12,7 @@ import (
 	"maps"
 	"net"
 	"net/url"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -107,6 +108,8 @@ type Bridge struct {
 	life     atomic.Pointer[life] // nil: another process is the broker, or none
 	role     extensions.Role      // nil: this process is the broker as long as it runs
 	votes    *witness.Votes       // nil: one with a role is no witness
+
+	neighbourURLs *neighbourURLs
 }
 
 // ListenError reports that New cannot listen for clients on broker.listen.
@@ -166,6 +169,7 @@ func (b *Bridge) build() error {
 	if b.store, err = store.Open(storeConfig); err != nil {
 		return err
 	}
+	b.neighbourURLs = loadNeighbourURLs(filepath.Join(c.Broker.Data, "neighbours.json"), b.config.Logger)
 	b.measureStore(b.metrics)
 	b.metrics.Part(func() *metric.Set {
 		if l := b.life.Load(); l != nil {
@@ -231,6 +235,7 @@ func (b *Bridge) newPush(broker clientapi.Broker) error {
 		Page: b.config.Page, World: b.plan, Grid: b.grid, Words: b.words, Scenario: b.scenario, Schema: schema, UsesProximity: usesProximity, LookBack: b.lookBack, Why: b.why, Peers: b.peers, Extra: map[string]func() any{}, Actions: map[string]Action{}, Ready: b.ready, Metrics: b.metrics, Logger: b.config.Logger,
 		MaxSessions: c.Limits.Connections, MaxSubscriptions: c.Limits.ClientSubscriptions, Memory: c.Limits.Memory, Hosts: hosts(c.Broker.URL), Origins: c.Broker.Origins,
 		RequirePongs: c.Broker.RequirePongs, Clips: &b.clips, WindowBytes: overlay.WindowBytes(c.Limits.Inbox.Bytes),
+		MayHavePeers: b.mayHavePeers,
 	}
 	maps.Copy(p.Extra, b.config.Extra)
 	maps.Copy(p.Actions, b.config.Actions)
@@ -261,15 +266,6 @@ func (b *Bridge) plan(ctx context.Context, world string, grant clientapi.Grant) 
 		}
 	}
 	return l.robots.Plan(world)
-}
-
-// peers are the addresses of the network's brokers.
-func (b *Bridge) peers(ctx context.Context) []string {
-	l := b.life.Load()
-	if l == nil {
-		return nil
-	}
-	return l.node.Addresses(ctx)
 }
 
 // grid returns a world's map in cells, if a Player server has told one.
@@ -304,6 +300,7 @@ func (b *Bridge) Run(ctx context.Context) error {
 	var stores errgroup.Group
 	stores.Go(func() error { return b.store.Run(storing) })
 	stores.Go(func() error { b.runROS(storing); return nil }) // it outlasts the robots' last stops
+	stores.Go(func() error { b.trackNeighbourURLs(storing); return nil })
 	if b.tls {
 		stores.Go(func() error { b.watchCertificates(storing); return nil })
 	}

@@ -22,11 +22,12 @@ import (
 var layers = map[string][]string{
 	"cmd":       {"bridge", "clients", "sim", "worlds", "subscribe", "player", "internal"},
 	"bridge":    {"subscribe", "player", "internal"},
-	"clients":   {"subscribe", "internal"},
+	"clients":   {"docs", "subscribe", "internal"},
 	"sim":       {"worlds", "player", "internal"},
 	"subscribe": {"player", "internal"},
 	"player":    {"internal"},
 	"worlds":    {},
+	"docs":      {},
 	"internal":  {},
 
 	"internal/testing": {},

@@ -67,8 +67,13 @@ func (b *life) hasOtherBrokers() bool {
 }
 
 func (b *life) isStandalone() bool {
+	return !b.mayHavePeers() && b.linkListener == nil
+}
+
+// mayHavePeers reports whether the configuration allows links with other brokers.
+func (b *Bridge) mayHavePeers() bool {
 	c := b.settings.Load()
-	return len(c.Neighbours) == 0 && c.Adhoc == nil && c.Broker.Links == "" && b.linkListener == nil
+	return len(c.Neighbours) > 0 || c.Adhoc != nil || c.Broker.Links != ""
 }
 
 func (b *Bridge) listenForLinks() (net.Listener, error) {

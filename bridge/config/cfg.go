@@ -62,6 +62,9 @@ func (c *Config) expand() problem.List {
 // readCFG returns a Player for each port of a Player configuration.
 func (c *Config) readCFG(key string, p Player) ([]Player, problem.List) {
 	file, problems := playercfg.Load(playercfg.Config{Name: p.CFG, Open: func(name string) ([]byte, error) {
+		if p.Open != nil {
+			return p.Open(name)
+		}
 		return safefile.Read(name, maxFile)
 	}})
 	if file == nil {

@@ -88,6 +88,8 @@ type Player struct {
 	World   string              `json:"world,omitempty"`   // "" if not told
 	Devices []string            `json:"devices,omitempty"` // which to open: "laser:0", "laser" or path.Match patterns; default ["*"]: all data interfaces that conditions know; nil with Robots
 	CFG     string              `json:"-"`                 // path of a Player configuration
+	// Open reads the CFG and its includes; nil: they are read from the disk.
+	Open func(name string) ([]byte, error) `json:"-"`
 	// Prefix is put before the names of the CFG's robots and of its world. With a CFG,
 	// Address is where the file's lowest port is served; the others keep their distance from it.
 	Prefix string `json:"-"`

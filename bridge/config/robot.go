@@ -39,6 +39,21 @@ type Start struct {
 	GPS    bool       `json:"gps,omitempty"` // the odometry is the true pose, so Origin is zero
 	// Ordinal is the place of the model among the position models of the file, from 1.
 	Ordinal uint32 `json:"ordinal,omitempty"`
+
+	// A reset restores these. They are not stored, because each broker reads the world file.
+	Pose     player.Transform `json:"-"` // in the frame of the model's parent
+	Odometry player.Transform `json:"-"`
+	World    *StartWorld      `json:"-"` // nil: Pose and Odometry are not known
+}
+
+// StartWorld lists the top-level models of a world file.
+type StartWorld struct{ Models []StartModel }
+
+// StartModel is a top-level model, with its pose in the world file.
+type StartModel struct {
+	Name    string
+	Pose    player.Transform
+	IsRobot bool // it is a position model
 }
 
 // Robot returns the settings of a robot, wherever the configuration has them.

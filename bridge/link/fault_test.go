@@ -259,8 +259,8 @@ func TestSessionsThatFail(t *testing.T) {
 		want  string
 		bye   string // what the stranger is told
 	}{
-		{"closed", nil, true, "EOF", ""},
-		{"cut in a head", big[:3], true, "unexpected EOF", ""},
+		{"closed", nil, true, "it closed the connection", ""},
+		{"cut in a head", big[:3], true, "it closed the connection in the middle of a message", ""},
 		{"cut in a frame", big[:len(big)/2], true, "in a message of", ""},
 		{"silent", nil, false, "nothing received for 3s", "nothing received for 3s"},
 		{"silent in a frame", big[:len(big)/2], false, "nothing received for 3s", "nothing received"},

@@ -24,6 +24,9 @@ const Protocol = "callboard.link"
 // spoken is the range of protocol versions of this release. frame/DESIGN.md says when it changes.
 var spoken = frame.Versions{Oldest: 3, Newest: 4}
 
+// packedVersion is the first in which readings and selected values may be packed objects.
+const packedVersion = 4
+
 const (
 	maxID        = 256
 	maxHeartbeat = time.Minute // that a neighbour may ask for

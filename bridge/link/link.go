@@ -220,6 +220,7 @@ func (l *Links) Send(frames ...*api.Frame) {
 		l.queueMu.Lock()
 		defer l.queueMu.Unlock()
 	}
+	var unpacker api.Unpacker
 	for i, frame := range frames {
 		if len(l.segments) > 0 && (i == 0 || frame.First) {
 			l.steps++
@@ -227,10 +228,10 @@ func (l *Links) Send(frames ...*api.Frame) {
 		if len(frame.Messages) == 0 {
 			continue
 		}
-		o := outgoing{messages: frame.Messages, weight: l.weighIntake(frame.Messages)}
+		o := l.newOutgoing(frame.Messages)
 		for _, to := range frame.To {
 			if p := l.neighbour(to.Neighbour); p != nil {
-				if g := p.send(to.Session, o); g != nil {
+				if g := p.send(to.Session, o, &unpacker); g != nil {
 					wake.Signal(g.wake)
 				}
 			}

@@ -48,9 +48,10 @@ func (p *pace) noteWrite(took time.Duration) {
 	}
 }
 
-// noteBacklog follows a write that has left messages waiting.
-func (p *pace) noteBacklog() {
-	if !p.hasBlocked {
+// noteBacklog follows the write of a round of so many bytes that has left messages waiting. A short
+// round, such as a call while the backlogs are paused, does not show that the link can take more.
+func (p *pace) noteBacklog(bytes int) {
+	if !p.hasBlocked && bytes >= p.roundBytes {
 		p.roundBytes = min(2*p.roundBytes, maxRoundBytes)
 	}
 }

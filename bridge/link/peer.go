@@ -137,8 +137,8 @@ func (p *peer) dialOn(ctx context.Context) {
 // logProblem logs why there is no session, once.
 func (p *peer) logProblem(err error) {
 	p.mu.Lock()
-	known := p.problem == err.Error()
-	p.problem = err.Error()
+	known := p.problem == describeProblem(err)
+	p.problem = describeProblem(err)
 	p.mu.Unlock()
 	if !known {
 		level := slog.LevelWarn
@@ -222,7 +222,7 @@ func (p *peer) carry(ctx context.Context, s *session) (next *session) {
 	}
 	p.mu.Lock()
 	p.current = nil
-	p.problem = s.why().Error()
+	p.problem = describeProblem(s.why())
 	p.mu.Unlock()
 	for _, o := range s.take(nil) {
 		p.dropped.Add(uint64(len(o.messages) + o.count))
@@ -234,10 +234,13 @@ func (p *peer) carry(ctx context.Context, s *session) (next *session) {
 
 // send hands a frame to a session: to its writer, or to the segment that its
 // neighbour is on, which is returned.
-func (p *peer) send(session uint64, o outgoing) *segment {
+func (p *peer) send(session uint64, o outgoing, unpacker *api.Unpacker) *segment {
 	p.mu.Lock()
 	s := p.current
 	p.mu.Unlock()
+	if s != nil && s.version < packedVersion { // before the queues, so that they count the true sizes
+		o = p.links.newOutgoing(unpacker.Messages(o.messages))
+	}
 	switch {
 	case s != nil && s.number == session && s.segment != nil && s.reserve(o.weight):
 		s.segment.queue = append(s.segment.queue, queued{s, p.links.steps, o})

@@ -2,8 +2,8 @@ package link
 
 import (
 	"reflect"
-	"slices"
 
+	"callboard/bridge/link/sendqueue"
 	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
@@ -12,44 +12,72 @@ import (
 // messages that are many it is told by hand, since it costs the broker's time;
 // of the others by deepSize.
 func weigh(messages []api.Message) int {
-	const each = 256 // of a message with its place in the queue
-	n := each
+	n := messageWeight
 	for _, m := range messages {
-		n += each
-		switch m := m.(type) {
-		case *api.NotifyMessage:
-			n += weighReading(m.Reading)
-			for i := range m.Hits {
-				n += 128 + weighNames(m.Hits[i].Names)
-			}
-		case *api.ReplayMessage:
-			for i := range m.Items {
-				n += 128 + weighReading(m.Items[i].Reading) + weighNames(m.Items[i].Names)
-			}
-		case *api.SubscribeMessage:
-			if m.Set != nil {
-				n += deepSize(reflect.ValueOf(m.Set))
-			}
-		case *api.RoutedMessage:
-			n += deepSize(reflect.ValueOf(m.Body))
-		}
+		n += messageWeight + weighContent(m)
 	}
 	return n
 }
 
-// weighIntake returns what a frame counts against QueueBytes until its writer takes it. A writer that
-// reorders cuts replays down to that limit itself, so they must not end the session before.
-func (l *Links) weighIntake(messages []api.Message) int {
-	weight := weigh(messages)
-	if l.cfg.Reorder && len(l.segments) == 0 && slices.ContainsFunc(messages, isReplay) {
-		return min(weight, 2*maxRoundBytes) // it still counts as long
+// messageWeight is that of a frame or message with its place in the queue.
+const messageWeight = 256
+
+func weighContent(message api.Message) (n int) {
+	switch m := message.(type) {
+	case *api.NotifyMessage:
+		n += weighReading(m.Reading)
+		for i := range m.Hits {
+			n += 128 + weighNames(m.Hits[i].Names)
+		}
+	case *api.ReplayMessage:
+		for i := range m.Items {
+			n += 128 + weighReading(m.Items[i].Reading) + weighNames(m.Items[i].Names)
+		}
+	case *api.SubscribeMessage:
+		if m.Set != nil {
+			n += deepSize(reflect.ValueOf(m.Set))
+		}
+	case *api.RoutedMessage:
+		n += weighRouted(m)
 	}
-	return weight
+	return n
 }
 
-func isReplay(m api.Message) bool {
-	_, is := m.(*api.ReplayMessage)
-	return is
+// weighRouted counts each reading of a snapshot once. Thousands of its states may share one.
+func weighRouted(m *api.RoutedMessage) int {
+	snapshot, isSnapshot := m.Body.(*api.Recalled)
+	if !isSnapshot {
+		return deepSize(reflect.ValueOf(m.Body))
+	}
+	n := 0
+	var previous *api.Reading
+	for i := range snapshot.States {
+		state := &snapshot.States[i]
+		n += 64 + len(state.Values)
+		if state.Reading != previous {
+			n += weighReading(state.Reading)
+		}
+		previous = state.Reading
+	}
+	return n
+}
+
+// newOutgoing weighs a frame. A writer that reorders keeps notifications and snapshots within QueueBytes
+// itself, so a burst of them must not end the session before the writer has had its turn.
+func (l *Links) newOutgoing(messages []api.Message) outgoing {
+	o := outgoing{messages: messages, weight: messageWeight}
+	sheds := l.cfg.Reorder && len(l.segments) == 0
+	for _, m := range messages {
+		weight := messageWeight + weighContent(m)
+		o.weight += weight
+		if sheds && sendqueue.CanShed(m) {
+			o.sheddable += weight
+		}
+	}
+	if o.sheddable == o.weight-messageWeight {
+		o.sheddable = o.weight
+	}
+	return o
 }
 
 func weighReading(r *api.Reading) int {
@@ -123,11 +151,12 @@ func wireSize(message api.Message) int {
 	case *api.NotifyMessage:
 		n += weighReading(m.Reading)
 		for i := range m.Hits {
-			n += each
-			for _, name := range m.Hits[i].Names {
-				n += len(name.Values)
-			}
+			n += each + sendqueue.NamesBytes(m.Hits[i].Names)
 		}
+	case *api.RoutedMessage:
+		envelope := *m
+		envelope.Body = nil
+		n += deepSize(reflect.ValueOf(&envelope)) + weighRouted(m)
 	case *api.RefreshMessage, *api.HeadMessage:
 	default:
 		n += deepSize(reflect.ValueOf(m))

@@ -113,7 +113,11 @@ func (w *writer) send(frames []outgoing) error {
 		return w.flush()
 	}
 	w.pace.noteRoom(time.Now())
-	if err := w.appendRound(w.roundBytes()); err != nil {
+	round, err := w.waitingMessages.Take(w.roundBytes())
+	if err != nil {
+		return err
+	}
+	if err := w.appendRound(round); err != nil {
 		return err
 	}
 	if err := w.flush(); err != nil {
@@ -121,7 +125,7 @@ func (w *writer) send(frames []outgoing) error {
 	}
 	w.queued.Store(int64(w.waitingMessages.Bytes()))
 	if !w.waitingMessages.IsEmpty() {
-		w.pace.noteBacklog()
+		w.pace.noteBacklog(round.Bytes())
 	}
 	return nil
 }
@@ -151,7 +155,7 @@ func (w *writer) accept(frames []outgoing) (err error) {
 		default:
 			err = w.addToQueue(o.messages)
 		}
-		w.release(o.weight)
+		w.release(o.reserved())
 		frames[i] = outgoing{}
 	}
 	return err
@@ -201,12 +205,15 @@ func (w *writer) appendCall() error {
 		return nil
 	}
 	wake.Signal(w.wake) // for the next one
-	return w.appendRound(1)
+	round, err := w.waitingMessages.Take(1)
+	if err != nil {
+		return err
+	}
+	return w.appendRound(round)
 }
 
-func (w *writer) appendRound(bytes int) error {
-	round, err := w.waitingMessages.Take(bytes)
-	if err == nil && len(round.Messages) > 0 {
+func (w *writer) appendRound(round sendqueue.Round) (err error) {
+	if len(round.Messages) > 0 {
 		err = w.appendFrame(round.Messages)
 	}
 	if err != nil || round.Fragment == nil {

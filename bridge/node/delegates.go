@@ -57,21 +57,21 @@ func (n *Node) List(ctx context.Context, what string, grant clientapi.Grant) (an
 
 // AnyIn reports whether a robot that the grant covers is in the world.
 func (n *Node) AnyIn(ctx context.Context, world string, grant clientapi.Grant) bool {
-	robots, err := n.lists.AllRobots(ctx, grant)
+	robots, _, err := n.lists.AllRobots(ctx, grant)
 	return err == nil && slices.ContainsFunc(robots, func(r Robot) bool { return r.World == world })
 }
 
-// Addresses returns the WebSocket addresses of the network's brokers, as far as they
+// Addresses returns the WebSocket addresses of the network's brokers by ID, as far as they
 // are known; those out of reach too.
-func (n *Node) Addresses(ctx context.Context) []string {
+func (n *Node) Addresses(ctx context.Context) map[string]string {
 	var states []api.LinkState
 	if err := n.ask(ctx, func() { states = n.broker.LinkStates() }); err != nil {
 		return nil
 	}
-	var all []string
+	all := map[string]string{}
 	for _, s := range states {
 		if s.URL != "" {
-			all = append(all, s.URL)
+			all[string(s.Broker)] = s.URL
 		}
 	}
 	return all

@@ -52,6 +52,7 @@ var (
 		gauge("clients_attached", "Sessions with a connection.", func(s *api.Stats) float64 { return float64(s.Attached) }),
 		gauge("subscriptions", "Subscriptions.", func(s *api.Stats) float64 { return float64(s.Subscriptions) }),
 		gauge("waiting", "Notifications that are not acknowledged.", func(s *api.Stats) float64 { return float64(s.Waiting) }),
+		gauge("lost_unreported", "Notifications in gaps that wait for a slow, absent or unreachable client.", func(s *api.Stats) float64 { return float64(s.Unreported) }),
 		gauge("held_bytes", "Bytes of readings in all inboxes.", func(s *api.Stats) float64 { return float64(s.HeldBytes) }),
 		gauge("memory_bytes", "Memory of inboxes, sessions, sets, connections and published robots (approximate).", func(s *api.Stats) float64 { return float64(s.Memory) }),
 		gauge("memory_limit_bytes", "Value of limits.memory.", func(s *api.Stats) float64 { return float64(s.MemoryLimit) }),
@@ -60,7 +61,7 @@ var (
 	}
 	overlayGaveWay = metric.NewFamily("callboard_overlay_gave_way_total", "Inboxes whose notifications were evicted, by the broker limit that was reached.", "limit")
 	overlayRefused = metric.NewFamily("callboard_overlay_refused_total", "Clients and subscriptions that were refused, by the limit of the broker that they would have exceeded.", "limit")
-	overlayLost    = metric.NewFamily("callboard_overlay_lost_total", "Notifications that became a gap, by reason.", "reason")
+	overlayLost    = metric.NewFamily("callboard_overlay_lost_total", "Notifications in gaps, by reason. A gap counts when its client is sent it, or when its session ends before that.", "reason")
 )
 
 // measure adds the metrics of the node and of its state machine.

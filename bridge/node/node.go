@@ -474,6 +474,9 @@ func (n *Node) step(now api.Instant, it *item) {
 			n.take(now, n.reading(m, it))
 		}
 		n.beside = it.piece.Stepped(n.beside)
+		if len(it.together) == 0 {
+			n.take(now, &api.Tick{}) // a step sends it
+		}
 		return
 	}
 	for i, s := range subscriptionsOf(it.in) {
@@ -598,7 +601,7 @@ func (n *Node) arrived(r *api.Reading) time.Time {
 func notification(o *api.Notify) protocol.Notify {
 	m := protocol.Notify{
 		Op: protocol.OpNotify, Source: o.Source, Seq: o.Seq, Skipped: o.Skipped,
-		Robot: o.Reading.Robot, Interface: o.Reading.Interface, Index: o.Reading.Index, Time: o.Reading.Time,
+		Robot: o.Reading.Robot, Interface: o.Reading.Interface, Index: o.Reading.Index, Time: o.Reading.Time, Trial: o.Reading.Trial,
 		Subscriptions: o.Subscriptions, Latest: o.Latest,
 	}
 	if protocol.WantsReading(o.Subscriptions) {

@@ -156,7 +156,7 @@ func (n *Node) reading(m *subscribe.Matched, it *item) *api.Matched {
 	in := &n.matched // the overlay keeps its reading and names only
 	clear(in.Hits)
 	in.Hits = in.Hits[:0]
-	in.Reading = &api.Reading{Robot: it.robot, Interface: m.Interface, Index: m.Index, Time: m.Time, JSON: m.Reading, Messages: m.Messages, Arrived: it.decoded}
+	in.Reading = &api.Reading{Robot: it.robot, Interface: m.Interface, Index: m.Index, Time: m.Time, Trial: m.Trial, JSON: m.Reading, Messages: m.Messages, Arrived: it.decoded}
 	count := 0
 	for _, k := range m.Matches {
 		count += len(k.Subscriptions)

@@ -1,6 +1,8 @@
 package node
 
 import (
+	"time"
+
 	"slices"
 	"strings"
 	"unicode"
@@ -27,8 +29,8 @@ func (n *Node) reportSkip(e fairness.Event) {
 	switch e.State {
 	case fairness.Begun:
 		n.take(n.instant(), &api.TestsSkipped{Handle: handle, Robots: e.Robots})
-		n.log.Warn("matching is behind, so the costliest client's tests are skipped; give it fewer or cheaper conditions, or fewer robots",
-			"client", client.Client, "for", e.Length, "again", e.Again)
+		n.log.Warn("matching is behind, so the costliest client's tests are skipped; give it fewer or cheaper conditions or fewer robots, or give the broker more CPU time",
+			"client", client.Client, "for", e.Length.Round(time.Second), "again", e.Again)
 	case fairness.Cleared:
 		n.log.Info("matching keeps up with a client that was skipped", "client", client.Client)
 	}

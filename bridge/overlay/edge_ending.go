@@ -155,6 +155,7 @@ func (b *edge) HandOver(k api.Key, epoch api.Epoch, num uint64) []api.Item {
 			items = append(items, h)
 		}
 	}
+	in.fetched = true
 	b.dropInbox(in)
 	return items
 }

@@ -15,8 +15,9 @@ type inbox struct {
 	session *session
 	resumed uint64          // what the client had processed when it said hello
 	told    uint64          // the highest number that the client has been told of on this connection
-	lostTo  uint64          // gaps up to this number are counted in the session's lost
+	counted []numbers       // gaps that are counted as lost, and may be sent again
 	endTold bool            // that the sequence has ended it was told on this connection
+	fetched bool            // a newer edge has taken over its items and gaps
 	leaving bool            // this edge unsubscribes the key
 	yields  bool            // the next item waits for its turn, a roster or a subscribed
 	next    api.Stamp       // of the key that follows one that has ended; 0: not known
@@ -83,6 +84,9 @@ func (b *edge) dropInbox(in *inbox) {
 		return
 	}
 	b.dropFar(in)
+	if !in.fetched {
+		b.countUnreported(in.sequence)
+	}
 	in.buf.Free()
 }
 
@@ -225,9 +229,8 @@ func (b *edge) tellGap(in *inbox, to uint64, why api.Why) {
 	}
 	b.tellIncarnation(in)
 	from := in.told + 1
-	if why != api.WhyAcknowledged && to > max(in.told, in.lostTo) {
-		in.session.lost += to - max(in.told, in.lostTo)
-		in.lostTo = to
+	if from <= to {
+		b.countGap(in, numbers{from, to}, why)
 	}
 	b.markTold(in, to)
 	b.stats.Gaps++

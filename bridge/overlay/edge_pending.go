@@ -1,6 +1,7 @@
 package overlay
 
 import (
+	"cmp"
 	"slices"
 
 	"callboard/bridge/overlay/api"
@@ -22,9 +23,9 @@ type pending struct {
 
 	lookup  bool        // it waits for the registry
 	missing bool        // which knows no robot that it can match
-	away    bool        // or is unreachable
+	warning string      // or why it has not answered
 	counts  bool        // it waits for the counts of other source brokers
-	since   api.Instant // it waits no longer than a period
+	since   api.Instant // see settleLate
 }
 
 // unanswered holds a session's changes that await their subscribed. All lists are oldest first.
@@ -142,17 +143,38 @@ func (b *edge) settleEnding(s *session, id string) {
 	}
 }
 
-// settleLate answers the changes that have waited for other brokers for a period.
+// lookupPatience is for how many periods a change waits for a registry that is answering earlier ones.
+const lookupPatience = 30
+
+// registryWarning returns why no answer of the registry is to be expected soon, or "".
+func (b *edge) registryWarning() string {
+	switch {
+	case !b.networked || !b.registry.Away():
+		return ""
+	case b.registry.Reachable():
+		return RegistryLate
+	}
+	return RegistryUnreachable
+}
+
+// settleLate answers the changes that have waited for other brokers for a period. They wait longer
+// for a registry that is only busy.
 func (b *edge) settleLate(s *session) {
 	if len(s.answerQueue) == 0 {
 		return
 	}
+	period := api.Instant(b.cfg.Heartbeat)
+	warning := b.registryWarning()
 	for _, p := range s.answerQueue {
-		if p.since+api.Instant(b.cfg.Heartbeat) <= b.now {
-			p.away = p.away || p.lookup
-			p.lookup = false
-			p.counts = false
+		waited := b.now - p.since
+		if waited < period || p.lookup && warning == "" && waited < lookupPatience*period {
+			continue
 		}
+		if p.lookup {
+			p.warning = cmp.Or(warning, RegistryLate)
+		}
+		p.lookup = false
+		p.counts = false
 	}
 	s.lookupQueue = slices.DeleteFunc(s.lookupQueue, func(p *pending) bool { return !p.lookup })
 	b.settleQueue(s, len(s.answerQueue))

@@ -175,10 +175,12 @@ func (b *edge) unsubscribe(in *api.Unsubscribe) {
 // and sees that subscribed follows for those to be told. What hello changes
 // has gone to those elsewhere.
 func (b *edge) changeSet(s *session, before api.Hash, drop []string, put, tell []*sub, hello bool) {
-	away := b.networked && b.registry.Away()
+	warning := b.registryWarning()
 	for _, sub := range tell {
 		p := &pending{id: sub.ID, set: s.hash, hello: hello, fresh: !hello && (s.selectors.Uses(sub.selector) == 1 || sub.Compares), since: b.now}
-		p.away, p.lookup, p.counts = away, b.networked && !away && !hello && s.hash != before, !hello
+		p.warning = warning
+		p.lookup = b.networked && warning == "" && !hello && s.hash != before
+		p.counts = !hello
 		s.addPending(p)
 	}
 	if s.local == nil && slices.ContainsFunc(put, b.source.canMatch) { // of the others it is known that none can
@@ -227,8 +229,14 @@ func (s *session) uncounted(id string) bool {
 	})
 }
 
-// RegistryUnreachable is the warning of a subscription whose sources could not be looked up.
-const RegistryUnreachable = "the registry is unreachable: robots of other brokers are found when it is back"
+// The warnings of a subscription whose sources could not be looked up.
+const (
+	RegistryUnreachable = "the registry is unreachable: robots of other brokers are found when it is back"
+	RegistryLate        = "the registry has not answered yet: robots of other brokers are found when it does"
+)
+
+// RegistrySubstituted is the warning of a subscription that a substitute for the registry has looked up (G5).
+const RegistrySubstituted = "the configured registry is unreachable: robots of brokers that name it, or run 0.8, are found when it is back"
 
 // tellSubscribed says that a subscription is in force.
 func (b *edge) tellSubscribed(s *session, p *pending) {
@@ -242,9 +250,11 @@ func (b *edge) tellSubscribed(s *session, p *pending) {
 			message.Sources = append(message.Sources, in.word)
 		}
 	}
-	if p.away && !p.hello { // G3
+	if p.warning != "" && !p.hello { // G3
 		message.Sources = []string{}
-		message.Warning = RegistryUnreachable
+		message.Warning = p.warning
+	} else if b.registry.AbsentRegistry() != "" && !p.hello {
+		message.Warning = RegistrySubstituted
 	} else if source := s.unaware(sub); source != "" && !p.hello && !(s.reports && toChanges(sub)) {
 		message.Warning = fmt.Sprintf("%s has not received the subscription yet: if this broker stops or the client moves before then, its state there is reported only when it changes", source)
 	} else if (p.missing || !b.networked) && !b.source.canMatch(sub) {

@@ -2,6 +2,7 @@ package overlay
 
 import (
 	"fmt"
+	"maps"
 
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/overlay/internal/selector"
@@ -18,21 +19,32 @@ const (
 
 func (b *edge) stateLimit() int { return max(minStateLimit, statesPerSubscription*b.cfg.Subscriptions) }
 
-// knownRobots returns the robots of all rosters that this edge has.
+// knownRobots returns the robots of all rosters that this edge has. It lists them only if they are counted.
 func (b *edge) knownRobots() selector.Fleet {
+	var names map[string]bool
 	fleet := selector.Fleet{Names: func(yield func(string) bool) {
-		for _, v := range b.rosters { // they are only counted
-			for _, name := range v.present {
-				if _, device := protocol.SplitAwayName(name); device == "" && !v.robots[name].Left && !yield(name) {
-					return
-				}
-			}
+		if names == nil {
+			names = b.robotNames()
 		}
+		maps.Keys(names)(yield) // order does not matter
 	}}
 	for _, v := range b.rosters {
 		fleet.Size += len(v.present)
 	}
 	return fleet
+}
+
+// robotNames returns each robot once. The roster of a failed broker still names those that others have taken over.
+func (b *edge) robotNames() map[string]bool {
+	names := map[string]bool{}
+	for _, v := range b.rosters { // order does not matter
+		for _, name := range v.present {
+			if _, device := protocol.SplitAwayName(name); device == "" && !v.robots[name].Left {
+				names[name] = true
+			}
+		}
+	}
+	return names
 }
 
 func (b *edge) tooManyStates() *protocol.Error {
@@ -92,10 +104,14 @@ func (b *edge) limitStates(listed []*api.Subscription) (fitting []*api.Subscript
 
 // closeIfOutgrown closes a connection if new robots have taken its client past the limit. The client's
 // next hello then loses the excess: only there can a broker end a subscription.
-// A count can take long, so it is repeated only after the fleet has grown by an eighth.
+// A count can take long, so it is repeated only after the fleet has grown by an eighth, or by enough
+// robots to add a quarter of the limit.
 func (b *edge) closeIfOutgrown(s *session) {
 	fleet := b.knownRobots()
-	if s.changes*fleet.Size <= b.stateLimit() || fleet.Size <= s.conn.countedFleet+s.conn.countedFleet/8 {
+	s.conn.countedFleet = min(s.conn.countedFleet, fleet.Size)
+	growth := fleet.Size - s.conn.countedFleet
+	isDue := growth > s.conn.countedFleet/8 || s.changes*growth > b.stateLimit()/4
+	if s.changes*fleet.Size <= b.stateLimit() || !isDue {
 		return
 	}
 	s.conn.countedFleet = fleet.Size

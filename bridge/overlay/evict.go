@@ -1,6 +1,8 @@
 package overlay
 
 import (
+	"slices"
+
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/overlay/internal/buffer"
 	"callboard/subscribe/protocol"
@@ -17,7 +19,7 @@ func (b *step) fitLimits(q *sequence) {
 
 // evict gives up one waiting notification (E1). It returns false if there is none.
 func (b *step) evict(q *sequence) bool {
-	if q.hasOneSubscription() {
+	if q.evictsOldest() {
 		return b.giveUp(q, api.WhyOverflow)
 	}
 	return b.evictEvery(q, 0) || b.giveUp(q, api.WhyOverflow)
@@ -29,7 +31,7 @@ func (b *step) evictEvery(q *sequence, floor int) bool {
 	if q.buf.WaitingShare(b.cfg.Inbox) <= floor {
 		return false
 	}
-	if q.hasOneSubscription() {
+	if q.evictsOldest() {
 		return q.hasEverySubscription() && b.giveUp(q, api.WhyOverflow)
 	}
 	i, share := q.buf.HeaviestVictim(b.cfg.Inbox, q.kindOf)
@@ -40,8 +42,16 @@ func (b *step) evictEvery(q *sequence, floor int) bool {
 	return true
 }
 
-// hasOneSubscription reports whether all notifications are of one subscription, so that eviction needs no index.
-func (q *sequence) hasOneSubscription() bool { return len(q.members.subs) == 1 && q.members.ends == 0 }
+// evictsOldest reports whether eviction needs no index: all notifications are of one subscription,
+// and the oldest is no state from before its trigger became every.
+func (q *sequence) evictsOldest() bool {
+	if len(q.members.subs) != 1 || q.members.ends != 0 {
+		return false
+	}
+	i, ok := q.buf.OldestVictim()
+	isState := ok && slices.ContainsFunc(q.buf.Items[i].Content.Names, hasState)
+	return !isState || !q.hasEverySubscription()
+}
 
 // hasEverySubscription reports whether a subscription has the trigger every.
 func (q *sequence) hasEverySubscription() bool {
@@ -82,7 +92,7 @@ func (b *step) giveUp(q *sequence, why api.Why) bool {
 func (b *step) giveUpAt(q *sequence, i int, why api.Why) {
 	if b.alive(q, i) {
 		gap, fresh := q.buf.GapAt(i, why)
-		b.stats.Lost[why]++
+		b.stats.Evicted[why]++
 		b.recordGap(q, gap, fresh)
 	} else {
 		b.passWaiting(q, i)

@@ -75,11 +75,11 @@ func TestEvictionKeepsRareMatches(t *testing.T) {
 					}
 					check(t, in.b)
 				}
-				if kept := in.count(names[len(names)-1]); kept != rounds || in.b.stats.Lost[api.WhyOverflow] == 0 {
-					t.Errorf("%d of %d are kept, and %d others are lost", kept, rounds, in.b.stats.Lost[api.WhyOverflow])
+				if kept := in.count(names[len(names)-1]); kept != rounds || in.b.stats.Evicted[api.WhyOverflow] == 0 {
+					t.Errorf("%d of %d are kept, and %d others are lost", kept, rounds, in.b.stats.Evicted[api.WhyOverflow])
 				}
-				if lost := in.inbox.unannounced(); lost != in.b.stats.Lost[api.WhyOverflow] {
-					t.Errorf("the client's status shows %d of %d losses", lost, in.b.stats.Lost[api.WhyOverflow])
+				if lost := in.unreported().Sum(); lost != in.b.stats.Evicted[api.WhyOverflow] {
+					t.Errorf("the client's status shows %d of %d losses", lost, in.b.stats.Evicted[api.WhyOverflow])
 				}
 				for seq := uint64(1); seq <= in.buf.Last; seq++ {
 					if items := in.b.itemsOf(in.sequence, seq, seq); len(items) != 1 || items[0].Kind == api.ItemPassed {
@@ -102,8 +102,8 @@ func TestEvictionOfUnnumberedMatches(t *testing.T) {
 		}
 	}
 	in.b.Step(in.b.now, &api.Installed{Handle: in.handle, Set: e.set})
-	if in.count("alarm") != 5 || in.buf.Last != 105 || in.inbox.unannounced() != 95 {
-		t.Errorf("%d alarms and %d losses in %d numbers; expected 5 and 95 in 105", in.count("alarm"), in.inbox.unannounced(), in.buf.Last)
+	if in.count("alarm") != 5 || in.buf.Last != 105 || in.unreported().Sum() != 95 {
+		t.Errorf("%d alarms and %d losses in %d numbers; expected 5 and 95 in 105", in.count("alarm"), in.unreported().Sum(), in.buf.Last)
 	}
 }
 

@@ -21,12 +21,12 @@ func TestBacklogExpiresOnlyWithoutProgress(t *testing.T) {
 		b.expire(q, b.now-keep)
 		b.retire(q, handled+1)
 	}
-	if lost := b.stats.Lost[api.WhyExpired]; lost != 0 {
+	if lost := b.stats.Evicted[api.WhyExpired]; lost != 0 {
 		t.Fatalf("a client that keeps reading lost %d notifications", lost)
 	}
 	b.now += keep + 1
 	b.expire(q, b.now-keep)
-	if lost := b.stats.Lost[api.WhyExpired]; lost != 6 {
+	if lost := b.stats.Evicted[api.WhyExpired]; lost != 6 {
 		t.Errorf("a client that stopped reading lost %d notifications, want 6", lost)
 	}
 }

@@ -285,7 +285,22 @@ func TestStatesAreLimited(t *testing.T) {
 		expect("one more state again", &api.Subscribe{Conn: c.conn, Subscription: forRobots("b", "r1")}, true)
 		expect("an unsubscribe", &api.Unsubscribe{Conn: c.conn, ID: "s1"}, false)
 		expect("its replacement", &api.Subscribe{Conn: c.conn, Subscription: changeSubscription("b")}, false)
+	}
+}
 
+// The last roster of a failed pool member still names the robots that the others have taken over.
+func TestRobotInTwoRostersCountsOnce(t *testing.T) {
+	const robots, subscriptions = 1000, 200
+	c := newCrowdedSite(t, "b00", robots, subscriptions)
+	failed := c.brokers["b00"].edge.roster("b02")
+	for robot := range robots {
+		failed.put(&api.Availability{Robot: fmt.Sprint("r", robot), Up: true})
+	}
+	c.step("b00", &api.RobotState{Robot: "r0", State: protocol.RobotAway, Since: 2})
+	c.step("b00", &api.Subscribe{Conn: c.conn, Subscription: changeSubscription("more")})
+	c.attach("b00")
+	if len(c.refusals) > 0 {
+		t.Errorf("a client with 201,000 states got %d errors, first %v", len(c.refusals), c.refusals[0])
 	}
 }
 
@@ -314,6 +329,25 @@ func TestFleetThatGrowsEndsTheExcessStates(t *testing.T) {
 		if conn == nil || conn.session.changes != 3000 || len(c.refusals) != 100 || c.refusals[0].ID != "s3000" {
 			t.Errorf("at %s: the hello got %d errors; expected a connection without the last 100 subscriptions", edge, len(c.refusals))
 		}
+	}
+}
+
+func TestFewNewRobotsOfALargeFleetAreCounted(t *testing.T) {
+	const robots, subscriptions, added = 1000, 5000, 76 // 380,000 states
+	c := newCrowdedSite(t, "b00", robots, 0)
+	for i := range subscriptions {
+		subscription := changeSubscription(fmt.Sprint("s", i))
+		subscription.Robots = []string{"new*"}
+		c.step("b00", &api.Subscribe{Conn: c.conn, Subscription: subscription})
+		c.settle()
+	}
+	for robot := range added {
+		c.step("b00", &api.Advertise{Robot: fmt.Sprint("new", robot)})
+		c.step("b00", &api.RobotState{Robot: fmt.Sprint("new", robot), State: protocol.RobotUp, Since: 1})
+		c.period()
+	}
+	if c.closes == 0 {
+		t.Error("a client over a quarter past the limit was not closed")
 	}
 }
 

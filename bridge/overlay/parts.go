@@ -94,6 +94,7 @@ type sourceToNetwork interface {
 // (mode every), so that package registry sees no session.
 type edgeToRegistry interface {
 	Away() bool                   // nobody can be asked (G3)
+	Reachable() bool              // links lead to it, even if it is Away
 	lookUp(*session)              // Lookup, of a client with its set
 	lookUpEdit(*session, setEdit) // of a change since the last one
 	lookUpAll([]*session)         // of all, once a period
@@ -106,6 +107,7 @@ type edgeToRegistry interface {
 	NewestAttachment(client string) (newest uint64, known bool)
 	EdgeOf(client string) api.BrokerID // "" if it is not known here
 	MayLackClients() bool              // a former holder is unreachable (G5)
+	AbsentRegistry() api.BrokerID      // the named holder that another substitutes for (G5)
 	RemembersNamed() bool              // source brokers, wherever the client goes (G1)
 
 	// lacksTurn reports whether a session may have no key yet at a broker that read

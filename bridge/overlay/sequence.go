@@ -295,5 +295,5 @@ func stateOf(r *api.Reading, n protocol.Matched, seq uint64) state {
 
 // copyOf returns a reading that is sent again.
 func copyOf(r *api.Reading) *api.Reading {
-	return &api.Reading{Robot: r.Robot, Interface: r.Interface, Index: r.Index, Time: r.Time, JSON: r.JSON, Messages: r.Messages, Turn: r.Turn, Roster: r.Roster}
+	return &api.Reading{Robot: r.Robot, Interface: r.Interface, Index: r.Index, Time: r.Time, JSON: r.JSON, Messages: r.Messages, Turn: r.Turn, Roster: r.Roster, Trial: r.Trial}
 }

@@ -345,6 +345,7 @@ func (b *source) lend(e *entry, in *inbox, anonymous bool) {
 
 // drop takes a key out of the local registry, with all it retained.
 func (b *source) drop(e *entry) {
+	b.countUnreported(e.sequence)
 	b.dropEarly(e)
 	b.dropSent(e.sequence)
 	delete(b.entries, e.handle)

@@ -15,6 +15,12 @@ func (b *Broker) Stats() api.Stats {
 		s.Subscriptions += len(session.subs)
 		for _, in := range session.inboxes {
 			s.Waiting += in.buf.Count
+			s.Unreported += in.unreported().Sum()
+		}
+	}
+	for _, e := range b.source.entries { // order does not matter
+		if e.inbox == nil {
+			s.Unreported += e.unreported().Sum()
 		}
 	}
 	return s
@@ -49,26 +55,13 @@ func infoOf(s *session) api.ClientInfo {
 	}
 	info.Lost = s.lost
 	for _, in := range s.inboxes {
-		info.Lost += in.unannounced()
+		info.Lost += in.unreported().Sum()
 		info.Sources = append(info.Sources, api.SourceInfo{
 			Source: in.word, Num: in.buf.Num, Last: in.buf.Last, Ended: in.ended, Bytes: in.buf.Bytes,
 			Sent: in.buf.Flight.Count, Waiting: in.buf.Count - in.buf.Flight.Count,
 		})
 	}
 	return info
-}
-
-// unannounced counts the numbers of the gaps that wait and were never sent.
-func (in *inbox) unannounced() (lost uint64) {
-	counted := max(in.told, in.lostTo)
-	for i, ok := in.buf.Waits(in.buf.Next); ok && counted < in.buf.GapsTo; i, ok = in.buf.Waits(i + 1) {
-		it := &in.buf.Items[i]
-		if it.Gap() && it.To() > counted {
-			lost += it.To() - counted
-		}
-		counted = max(counted, it.To())
-	}
-	return lost
 }
 
 // Stamp returns the stamp that new keys get.

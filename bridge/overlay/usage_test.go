@@ -66,7 +66,7 @@ func TestGivesWay(t *testing.T) {
 	b, hits := busy(t, 3, "", api.Config{Memory: 2 << 20})
 	b.Step(10, &api.Disconnected{Conn: 1})
 	b.Step(20, &api.Disconnected{Conn: 2})
-	full := func() bool { return b.stats.Lost[api.WhyOverflow] > 0 }
+	full := func() bool { return b.stats.Evicted[api.WhyOverflow] > 0 }
 	for i := range 10_000 {
 		b.Step(api.Instant(100+i), &api.Matched{Reading: &api.Reading{Robot: "r0", Interface: "laser", JSON: make([]byte, 1500)}, Hits: hits})
 		b.Outputs()

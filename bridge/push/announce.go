@@ -22,7 +22,11 @@ func (s *session) announce(buf *scratch, offset int) {
 	if len(buf.payload) == 0 {
 		return
 	}
+	op := buf.op()
+	if buf.payload[0] == '{' { // JSON is text, also before a binary frame with packed lists
+		op = opText
+	}
 	var room [127]byte
-	frame := appendControl(room[:0], buf.op(), buf.payload) // a short message is framed alike
+	frame := appendControl(room[:0], op, buf.payload) // a short message is framed alike
 	buf.frames = slices.Insert(buf.frames, offset, frame...)
 }

@@ -2,8 +2,6 @@ package push
 
 import (
 	"context"
-	"fmt"
-	"sync"
 
 	"callboard/bridge/clientapi"
 	"callboard/bridge/drive/expiry"
@@ -27,72 +25,6 @@ func changesHold(m protocol.Command) bool {
 	return m.Name == protocol.CommandHold || m.Name == protocol.CommandTake || m.Name == protocol.CommandRelease
 }
 
-// unanswered tracks a session's pending commands without a key, so that the robot's broker can
-// order those that the lanes do not.
-type unanswered struct {
-	mu      sync.Mutex
-	inLanes map[uint64]string // robots, by number of the command
-	direct  map[uint64]string // robots or patterns, likewise
-	counts  map[directKind]int
-}
-
-// directKind names direct commands that share a bound, so that only holds can crowd out a hold.
-type directKind struct {
-	name    string
-	pattern bool
-}
-
-// predecessors returns the pending commands that m could overtake.
-func (u *unanswered) predecessors(m protocol.Command) (before expiry.Predecessors) {
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	for number, robots := range u.direct {
-		before.Add(m.Robot, robots, number)
-	}
-	if isDirect(m) {
-		for number, robot := range u.inLanes {
-			before.Add(m.Robot, robot, number)
-		}
-	}
-	return before
-}
-
-// add records a command, unless too many of its kind are pending.
-func (u *unanswered) add(m protocol.Command, number uint64) error {
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	if u.inLanes == nil {
-		u.inLanes = map[uint64]string{}
-		u.direct = map[uint64]string{}
-		u.counts = map[directKind]int{}
-	}
-	if !isDirect(m) {
-		u.inLanes[number] = m.Robot
-		return nil
-	}
-	kind := directKind{m.Name, m.HasPattern()}
-	limit := maxHolds
-	if kind.pattern {
-		limit = maxPending
-	}
-	if u.counts[kind] == limit {
-		return &protocol.Problem{Code: protocol.Overloaded, Message: fmt.Sprintf("%d %s commands of this client are already pending; expected fewer at a time", limit, m.Name)}
-	}
-	u.counts[kind]++
-	u.direct[number] = m.Robot
-	return nil
-}
-
-func (u *unanswered) remove(m protocol.Command, number uint64) {
-	u.mu.Lock()
-	defer u.mu.Unlock()
-	delete(u.inLanes, number)
-	if isDirect(m) {
-		delete(u.direct, number)
-		u.counts[directKind{m.Name, m.HasPattern()}]--
-	}
-}
-
 // ticket returns the ticket of a command that has just been read.
 func (s *session) ticket(ctx context.Context, from sender.Sender, m protocol.Command) expiry.Ticket {
 	ticket := s.tickets.next(m)
@@ -103,19 +35,28 @@ func (s *session) ticket(ctx context.Context, from sender.Sender, m protocol.Com
 		release.Seen = nil
 		release.IsResent = true
 	}
-	ticket.After = s.unanswered.predecessors(m)
+	ticket.After = s.unanswered.predecessors(m, expiry.MotionOf(from, m))
 	if isDirect(m) {
 		s.keyed.addPredecessors(m.Robot, &ticket.After)
 	}
 	return ticket
 }
 
-// startDirect runs a job at once. The end of the connection does not cancel it.
-func (s *session) startDirect(answer clientapi.Answer, job func(context.Context) (any, error)) {
+// startDirect runs the job of a command at once. The end of the connection does not cancel it.
+// A motion counts toward the pending commands.
+func (s *session) startDirect(m protocol.Command, answer clientapi.Answer, job func(context.Context) (any, error)) error {
+	moves := directKindOf(m).moves
+	if moves && !s.lanes.reserve() {
+		return tooManyPending()
+	}
 	s.server.running.Go(func() {
 		result, err := job(s.server.sessionContext)
+		if moves {
+			s.lanes.endReservation()
+		}
 		if s.ctx.Err() == nil {
 			answer(result, err)
 		}
 	})
+	return nil
 }

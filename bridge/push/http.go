@@ -43,8 +43,8 @@ func (s *Server) handler() http.Handler {
 		api(what, s.list(what))
 	}
 	if s.config.Words != nil {
-		api("words", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-			answerJSON(w, http.StatusOK, append(protocol.AppendJSON(nil, s.config.Words()), '\n'))
+		api("words", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			answerCacheable(w, r, "application/json", append(protocol.AppendJSON(nil, s.config.Words()), '\n'))
 		}))
 	}
 	if s.config.Scenario != nil {
@@ -63,25 +63,26 @@ func (s *Server) handler() http.Handler {
 		}))
 	}
 	for name, do := range s.config.Actions {
-		mux.Handle("POST /api/"+name, s.ours(s.allowed(s.action(commandsAll, "commands to all robots", do))))
+		mux.Handle("POST /api/"+name, s.ours(s.allowed(s.action(s.mayUse, commandsAll, "commands to all robots", do))))
 	}
 	if s.config.LookBack != nil {
-		mux.Handle("POST /api/lookback", s.ours(s.allowed(s.action(subscribes, "subscriptions", func(ctx context.Context, body []byte) (any, error) {
+		mux.Handle("POST /api/lookback", s.ours(s.allowed(s.question(func(ctx context.Context, body []byte) (any, error) {
 			return s.config.LookBack(ctx, body, ctx.Value(grantKey{}).(clientapi.Grant))
 		}))))
 	}
 	if s.config.Why != nil {
-		mux.Handle("POST /api/why", s.ours(s.allowed(s.action(subscribes, "subscriptions", func(ctx context.Context, body []byte) (any, error) {
+		mux.Handle("POST /api/why", s.ours(s.allowed(s.question(func(ctx context.Context, body []byte) (any, error) {
 			return s.config.Why(ctx, body, ctx.Value(grantKey{}).(clientapi.Grant))
 		}))))
 	}
+	api("token", http.HandlerFunc(s.returnPassword))
 	api("worlds/{name}", http.HandlerFunc(s.world))
 	api("", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		refuse(w, http.StatusNotFound, protocol.NotFound, "no such path: "+r.URL.Path)
 	}))
 	mux.Handle("OPTIONS /api/", s.ours(http.HandlerFunc(s.preflight)))
 	if s.config.Page != nil {
-		mux.Handle("GET /", s.ours(s.allowed(page(http.FileServerFS(s.config.Page), connectSources(s.config.OtherSide)))))
+		mux.Handle("GET /", s.ours(s.allowed(page(cacheableFiles(s.config.Page), s.connectSources))))
 	}
 	return s.routeUpgrades(s.shareAPI(mux))
 }
@@ -99,13 +100,17 @@ func (s *Server) scenario(w http.ResponseWriter, r *http.Request) {
 
 func commandsAll(g *clientapi.Grant) bool { return g.Command && g.AllRobots() }
 
-// action does something, if the token allows that, and it is not a page of another site
-// that asks for it.
-func (s *Server) action(allows func(*clientapi.Grant) bool, what string, do func(context.Context, []byte) (any, error)) http.Handler {
+// question is an action that changes nothing, so the pages of other brokers may ask it too.
+func (s *Server) question(ask func(context.Context, []byte) (any, error)) http.Handler {
+	return s.action(s.mayRead, subscribes, "subscriptions", ask)
+}
+
+// action does something, if the token and the origin of the asking page allow that.
+func (s *Server) action(admits func(*http.Request) bool, allows func(*clientapi.Grant) bool, what string, do func(context.Context, []byte) (any, error)) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		grant := grantOf(r)
 		switch {
-		case !s.mayUse(r):
+		case !admits(r):
 			s.refuseOrigin(w, r)
 		case !allows(&grant):
 			refuse(w, http.StatusForbidden, protocol.Forbidden, "the token does not allow "+what)
@@ -156,10 +161,10 @@ func refuse(w http.ResponseWriter, status int, code protocol.Code, message strin
 }
 
 // page serves static files: scripts only from here, in no other site's frame.
-func page(files http.Handler, sources string) http.Handler {
+func page(files http.Handler, sources func() string) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		h := w.Header()
-		h.Set("Content-Security-Policy", "default-src 'self'; img-src 'self' data: blob:; style-src 'self' 'unsafe-inline'; connect-src "+sources+"; frame-ancestors 'none'")
+		h.Set("Content-Security-Policy", "default-src 'self'; img-src 'self' data: blob:; style-src 'self' 'unsafe-inline'; connect-src "+sources()+"; frame-ancestors 'none'")
 		h.Set("X-Content-Type-Options", "nosniff")
 		h.Set("Referrer-Policy", "no-referrer")
 		h.Set("Cache-Control", "no-cache")
@@ -227,7 +232,7 @@ func (s *Server) unauthorized(w http.ResponseWriter, r *http.Request, given bool
 	}
 	w.Header().Add("WWW-Authenticate", `Basic realm="callboard`+realm(s.config.ID)+`: the token is the password", charset="UTF-8"`)
 	w.Header().Add("WWW-Authenticate", `Bearer realm="callboard"`)
-	refuse(w, http.StatusUnauthorized, protocol.Unauthorized, "a token is needed; expected Authorization: Bearer, or Basic with the token as password")
+	refuseToken(w, r, given)
 }
 
 // realm returns a broker's id as it may stand in a quoted string.
@@ -314,13 +319,13 @@ func (s *Server) world(w http.ResponseWriter, r *http.Request) {
 	name := r.PathValue("name")
 	if s.config.World != nil {
 		if plan, ok := s.config.World(r.Context(), name, grantOf(r)); ok {
-			answerJSON(w, http.StatusOK, plan)
+			answerCacheable(w, r, "application/json", plan)
 			return
 		}
 	}
 	if broker, ok := s.config.Broker.(planFetcher); ok {
 		if plan, ok := broker.RemotePlan(r.Context(), name, grantOf(r)); ok {
-			answerJSON(w, http.StatusOK, plan)
+			answerCacheable(w, r, "application/json", plan)
 			return
 		}
 	}

@@ -60,7 +60,7 @@ func (p *lockstepPatterns) expand(m protocol.Command) (all []protocol.Command, e
 
 // lockstepCommand runs a command outside a step.
 func (s *session) lockstepCommand(ctx context.Context, m protocol.Command) (any, error) {
-	if !m.HasPattern() {
+	if !m.HasPattern() || m.Name == protocol.CommandReset { // a run refuses a reset as a whole
 		return s.server.lockstep.Command(ctx, *s.grant, m)
 	}
 	if err := s.listLockstepRobots(ctx); err != nil {
@@ -85,7 +85,7 @@ func (p *lockstepPatterns) expandStep(commands iter.Seq2[protocol.Command, error
 		index := 0
 		for m, err := range commands {
 			var expanded []protocol.Command
-			if err == nil && m.HasPattern() {
+			if err == nil && m.HasPattern() && m.Name != protocol.CommandReset {
 				expanded, err = p.expand(m)
 			}
 			if expanded == nil {

@@ -14,7 +14,7 @@ import (
 // Pages of other origins are kept out: a browser lets them open a WebSocket
 // anywhere, and only says whose they are. Those of Config.Origins may, and read
 // the API too (CORS): then a browser asks first, by OPTIONS and without a token. Pages of
-// the network's other brokers may open the WebSocket: programs roam, and so do pages.
+// the network's other brokers may open the WebSocket and read the API: programs roam, and so do pages.
 
 // peersTimeout is how long a handshake waits to be told the network's brokers.
 const peersTimeout = 5 * time.Second
@@ -28,6 +28,11 @@ func (s *Server) mayUse(r *http.Request) bool {
 	}
 	u, err := url.Parse(origins[0])
 	return err == nil && len(origins) == 1 && (u.Host != "" && strings.EqualFold(u.Host, r.Host) || s.configured(origins[0]))
+}
+
+// mayRead reports whether a request passes mayUse, or comes from the page of another broker.
+func (s *Server) mayRead(r *http.Request) bool {
+	return s.mayUse(r) || s.peer(r)
 }
 
 // refuseOrigin answers a page that is kept out. Browsers hide the answer from it, so only
@@ -76,7 +81,16 @@ func plainOrigin(origin string) string {
 	return origin
 }
 
-// connectSources returns the connect-src of the web UI's Content-Security-Policy.
+// connectSources returns the connect-src of the web UI's Content-Security-Policy. It cannot
+// name the brokers of a network, because they may join after the web UI has loaded.
+func (s *Server) connectSources() string {
+	if s.config.MayHavePeers != nil && s.config.MayHavePeers() {
+		return connectSources("") + " http: https:"
+	}
+	return connectSources(s.config.OtherSide)
+}
+
+// connectSources returns the connect-src of a broker without neighbours.
 func connectSources(otherSide string) string {
 	const own = "'self' ws: wss:"
 	u, err := url.Parse(otherSide)
@@ -89,24 +103,29 @@ func connectSources(otherSide string) string {
 	return own + " " + otherSide
 }
 
-// shareAPI lets pages of configured origins read every answer under /api, including refusals.
+// shareAPI lets pages of configured origins and of other brokers read every answer under /api, including refusals.
 func (s *Server) shareAPI(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		hasOrigins := len(s.access.Load().origins) > 0 || s.config.OtherSide != ""
+		hasOrigins := len(s.access.Load().origins) > 0 || s.config.OtherSide != "" || s.config.Peers != nil
 		if strings.HasPrefix(r.URL.Path, "/api/") && hasOrigins {
 			w.Header().Add("Vary", "Origin")
-			if origin := r.Header.Get("Origin"); s.configured(origin) {
-				w.Header().Set("Access-Control-Allow-Origin", origin)
+			if s.sharesWith(r) {
+				w.Header().Set("Access-Control-Allow-Origin", r.Header.Get("Origin"))
 			}
 		}
 		next.ServeHTTP(w, r)
 	})
 }
 
+// sharesWith reports whether a request comes from a page of another origin that may read the API.
+func (s *Server) sharesWith(r *http.Request) bool {
+	return s.configured(r.Header.Get("Origin")) || !s.mayUse(r) && s.peer(r)
+}
+
 // preflight answers a browser that asks whether a page may send a request with a
 // token to the API.
 func (s *Server) preflight(w http.ResponseWriter, r *http.Request) {
-	if !s.configured(r.Header.Get("Origin")) {
+	if !s.sharesWith(r) {
 		s.refuseOrigin(w, r)
 		return
 	}

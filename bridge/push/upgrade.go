@@ -45,7 +45,7 @@ func (s *Server) dialectPath(offered []string) string {
 func (s *Server) webSocket(dialect clientapi.Dialect) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		origin := s.listedOrigin(r)
-		if !s.mayUse(r) && !s.peer(r) {
+		if !s.mayRead(r) {
 			s.refuseOrigin(w, r)
 			return
 		}

@@ -44,6 +44,9 @@ func (s *session) noteCommand(m protocol.Command, number uint64) {
 		v.answered = map[string]uint64{}
 	}
 	v.unanswered[number] = m.Robot
+	if m.HasPattern() { // a release ends only this session's velocities, so one serves all its patterns
+		v.unanswered[number] = "*"
+	}
 	if !v.isWatched {
 		v.isWatched = true
 		s.outbox.ping()
@@ -141,7 +144,10 @@ func (s *session) abandonVelocity(robot string, number uint64) {
 	ctx, cancel := context.WithTimeout(s.server.sessionContext, abandonPatience)
 	defer cancel()
 	for {
-		_, err := s.commandForTie(ctx, t, from, "stop")
+		result, err := s.commandForTie(ctx, t, from, "stop")
+		if all, isPattern := result.(protocol.PatternResult); isPattern && err == nil {
+			err = temporaryFailure(all)
+		}
 		if err == nil {
 			return
 		}
@@ -151,4 +157,17 @@ func (s *session) abandonVelocity(robot string, number uint64) {
 		}
 		time.Sleep(abandonRetry)
 	}
+}
+
+// temporaryFailure returns an error if a command for a pattern has missed a robot that a repetition may reach.
+func temporaryFailure(result protocol.PatternResult) error {
+	if len(result.Unreachable) > 0 {
+		return &protocol.Problem{Code: protocol.Unavailable, Message: "broker " + result.Unreachable[0] + " is unreachable"}
+	}
+	for _, r := range result.Robots {
+		if r.Error != nil && (r.Error.Code == protocol.Unavailable || r.Error.Code == protocol.Overloaded) {
+			return &protocol.Problem{Code: r.Error.Code, Message: r.Error.Message}
+		}
+	}
+	return nil
 }

@@ -152,6 +152,21 @@ func (b *bag) findClock(v *bagView) *toplayer.Topic {
 	return v.clock
 }
 
+// clockTopic returns the name of the topic whose stamps are the clock of a bag without sensors, or "".
+func (f *File) clockTopic() string {
+	if f.bag == nil {
+		return ""
+	}
+	v, err := f.bag.view(true)
+	if err != nil { // a Reader reports it
+		return ""
+	}
+	if clock := f.bag.findClock(v); clock != nil {
+		return clock.Name
+	}
+	return ""
+}
+
 // Misfit returns the first message that a reader has found not to fit its topic's definition, or nil.
 func (f *File) Misfit() *problem.Problem {
 	if f.bag == nil {

@@ -74,11 +74,14 @@ func (f *File) Blocks(o BlockOptions) (*Blocks, error) {
 	b := &Blocks{choose: o.Choose, line: 1, read: readCounter{r: f.raw()}}
 	if f.trial != nil { // each message may show a restart
 		b.trial = f.trial.clone()
+		o.Topics = b.trial.withClock(o.Topics)
 		b.choose = func(i player.Interface) Choice { return min(o.Choose(i), HeaderOnly) }
 	}
 	var err error
 	if f.format == Bag {
-		b.bag, err = f.bag.blockSource(o)
+		bagOptions := o
+		bagOptions.Choose = b.choose
+		b.bag, err = f.bag.blockSource(bagOptions)
 		return b, err
 	}
 	if f.format == CARMEN {

@@ -20,8 +20,7 @@ type Damage struct {
 }
 
 // Damage reads the whole recording and measures what it lacks for a reader with Options.Topics.
-// The cut last line of a text log is not damage, unless the log is sealed. The damage of
-// one trial is that of its whole file.
+// The damage of one trial is that of its whole file.
 func (f *File) Damage(topics func(*player.Topic) bool) (Damage, error) {
 	if f.format == Bag {
 		return f.bag.damage(topics)
@@ -94,12 +93,11 @@ func (f *File) textDamage(s source) (Damage, error) {
 		}
 	})
 	damage := lines.damage()
-	if cut != nil && f.zipped && !f.unpacksFully() {
+	if cut != nil {
 		damage.First = cut
 		damage.Unknown = true
 	}
-	if first := cmp.Or(damage.First, cut); first != nil && !f.zipped && f.zeroedAtEdge() {
-		damage.First = first
+	if damage.First != nil && !f.zipped && f.zeroedAtEdge() {
 		damage.Unknown = true
 	}
 	return damage, err
@@ -114,14 +112,6 @@ func (f *File) zeroedAtEdge() bool {
 		}
 	}
 	return false
-}
-
-func (f *File) unpacksFully() bool {
-	in, err := f.stream()
-	if err == nil {
-		_, err = io.Copy(io.Discard, in)
-	}
-	return err == nil
 }
 
 func (s *mcapSource) damage() (Damage, error) {

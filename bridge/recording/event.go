@@ -26,6 +26,8 @@ type event struct {
 	Goes   bool      `json:"continued,omitempty"` // of up: Record.Continued
 	Device []device  `json:"devices,omitempty"`
 
+	MissingFrom time.Time `json:"missing_from,omitzero"` // of lost
+
 	Version int `json:"version"` // see formatVersion
 }
 
@@ -186,6 +188,7 @@ func addressOf(name string) (player.Addr, error) {
 // eventOf makes the event of a record that is not Data.
 func eventOf(r *Record) event {
 	e := event{Event: r.Kind.String(), Robot: r.Robot, World: r.World, Player: r.Player, Lost: r.Count, Cause: r.Cause, Goes: r.Continued, Version: formatVersion}
+	e.MissingFrom = r.MissingFrom.UTC()
 	for _, d := range r.Devices {
 		e.Device = append(e.Device, describe(d))
 	}
@@ -216,7 +219,7 @@ func parseEvent(text []byte) (*Record, error) {
 	if err := json.Unmarshal(text, &e); err != nil {
 		return nil, err
 	}
-	r := &Record{Robot: e.Robot, World: e.World, Player: e.Player, Count: e.Lost, Cause: e.Cause, Continued: e.Goes}
+	r := &Record{Robot: e.Robot, World: e.World, Player: e.Player, Count: e.Lost, Cause: e.Cause, Continued: e.Goes, MissingFrom: e.MissingFrom}
 	if e.Robot == "" {
 		return nil, fmt.Errorf("an event without robot")
 	}

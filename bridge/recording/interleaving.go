@@ -10,6 +10,7 @@ import (
 type Interleaving struct {
 	Elapsed float64 // s, by the fastest clock of each moment
 	Worlds  map[string]*WorldProgress
+	MaxStep float64 // s; a longer step is a clock jump, and takes no time. 0: no limit
 }
 
 // WorldProgress is a world's part of an Interleaving. Its times are in s.
@@ -52,6 +53,9 @@ func (v *Interleaving) Advance(session SessionProgress, from player.Addr, stamp 
 		session.devices[key] = device
 	}
 	step := max(0, stamp-device.stamp)
+	if v.MaxStep > 0 && step > v.MaxStep {
+		step = 0
+	}
 	world.Elapsed = max(world.Elapsed, device.inWorld+step)
 	v.Elapsed = max(v.Elapsed, device.inRun+step)
 	*device = deviceProgress{stamp: stamp, inWorld: world.Elapsed, inRun: v.Elapsed}

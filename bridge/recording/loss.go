@@ -3,8 +3,10 @@ package recording
 import (
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"strings"
+	"time"
 
 	"callboard/internal/phrase"
 )
@@ -27,6 +29,20 @@ type Loss struct {
 	HasUncounted   bool   // an unknown number were dropped
 	NeverAnswered  bool
 	EndUnconfirmed bool
+	MissingEnd     MissingEnd // zero if unknown
+}
+
+// MissingEnd is the time at the end of a recording for which a robot's readings have not arrived.
+type MissingEnd struct{ From, To time.Time }
+
+// describe returns a clause about the robots that lack this end.
+func (e MissingEnd) describe(robots []string) string {
+	const reason = ", because the recorder stopped waiting for them"
+	if e.From.IsZero() {
+		return "the last readings of " + someNames(robots) + " may be missing" + reason
+	}
+	seconds := max(1, math.Round(e.To.Sub(e.From).Seconds()))
+	return fmt.Sprintf("the last %.0f s of %s are missing, from %s UTC%s", seconds, someNames(robots), e.From.Format(time.TimeOnly), reason)
 }
 
 // Losses adds up the Lost records of one run. The zero value is empty.
@@ -56,6 +72,9 @@ func (l *Losses) Add(rec *Record) {
 		loss.NeverAnswered = true
 	case rec.Cause == UnconfirmedEnd:
 		loss.EndUnconfirmed = true
+		if !rec.MissingFrom.IsZero() {
+			loss.MissingEnd = MissingEnd{rec.MissingFrom.UTC(), rec.Logged.UTC()}
+		}
 	case rec.Count == 0:
 		loss.HasUncounted = true
 	default:
@@ -78,7 +97,9 @@ func (l *Losses) All() (all []Loss) {
 
 // DescribeLosses returns a clause for each kind of loss, with the robots that it affects.
 func DescribeLosses(losses []Loss) (clauses []string) {
-	var absent, counted, uncounted, cut []string
+	var absent, counted, uncounted []string
+	var ends []MissingEnd
+	cut := map[MissingEnd][]string{}
 	var messages uint64
 	for _, loss := range losses {
 		if loss.NeverAnswered {
@@ -92,7 +113,10 @@ func DescribeLosses(losses []Loss) (clauses []string) {
 			uncounted = append(uncounted, loss.Robot)
 		}
 		if loss.EndUnconfirmed {
-			cut = append(cut, loss.Robot)
+			if cut[loss.MissingEnd] == nil {
+				ends = append(ends, loss.MissingEnd)
+			}
+			cut[loss.MissingEnd] = append(cut[loss.MissingEnd], loss.Robot)
 		}
 	}
 	if absent != nil {
@@ -104,8 +128,8 @@ func DescribeLosses(losses []Loss) (clauses []string) {
 	if uncounted != nil {
 		clauses = append(clauses, "the recorder missed some messages of "+someNames(uncounted))
 	}
-	if cut != nil {
-		clauses = append(clauses, "the last readings of "+someNames(cut)+" may be missing, because the recorder stopped waiting for them")
+	for _, end := range ends {
+		clauses = append(clauses, end.describe(cut[end]))
 	}
 	return clauses
 }

@@ -45,7 +45,7 @@ type Record struct {
 	Robot  string    // its name in the network
 	World  string    // the world it is in, "" if not known
 	Player string    // host:port of its Player server, "" if not known
-	Logged time.Time // when it was recorded; zero if the format does not tell
+	Logged time.Time // when it arrived, less the wait in a broker's backlog; zero if the format does not tell
 
 	Devices []*player.Device // Up: all that were opened, in the server's order
 	// Continued: the session of this Up began in an earlier file of the same
@@ -69,6 +69,8 @@ type Record struct {
 	Object []byte
 	Count  uint64    // Lost: how many messages; 0 is not known
 	Cause  LossCause // Lost
+	// MissingFrom is the log time from which an UnconfirmedEnd's messages are missing, up to Logged. It is zero if unknown.
+	MissingFrom time.Time
 
 	Line   int              // in a Player log, from 1
 	Offset int64            // byte at which it begins in the file, unpacked

@@ -227,9 +227,6 @@ func (r *rotation) isIntactAndEmpty() bool {
 
 // findMissing describes what the parts from r on lack of their recording, or returns nil.
 func (r *rotation) findMissing() *problem.Problem {
-	if r.Previous != "" {
-		return r.file.warning("the recording begins before this part; add " + r.pathOf(r.Previous) + " and any earlier parts")
-	}
 	last := r
 	for part := r; part != nil; part = part.next {
 		last = part
@@ -238,8 +235,16 @@ func (r *rotation) findMissing() *problem.Problem {
 			return part.file.warning("the readings of this part are lost")
 		}
 	}
-	if next := last.nextPath(); last.continuesIn(next) {
-		return last.file.warning("the recording continues in " + next + "; add that and any later parts")
+	next := last.nextPath()
+	continues := last.continuesIn(next)
+	begins := "the recording begins before this part, in " + r.pathOf(r.Previous)
+	switch {
+	case r.Previous != "" && continues:
+		return r.file.warning(begins + ", and continues in " + next + "; those and any further parts are not included")
+	case r.Previous != "":
+		return r.file.warning(begins + "; that and any earlier parts are not included")
+	case continues:
+		return last.file.warning("the recording continues in " + next + "; that and any later parts are not included")
 	}
 	return nil
 }

@@ -188,6 +188,11 @@ func (f *File) Reader(o Options) (*Reader, error) {
 	if o.Want == nil {
 		o.Want = func(*player.Device, uint8) bool { return true }
 	}
+	var filter *trialFilter
+	if f.trial != nil {
+		filter = f.trial.clone()
+		o.Topics = filter.withClock(o.Topics)
+	}
 	var s source
 	var err error
 	switch f.format {
@@ -203,8 +208,8 @@ func (f *File) Reader(o Options) (*Reader, error) {
 	if err != nil {
 		return nil, err
 	}
-	if f.trial != nil {
-		s = &trialSource{source: s, filter: f.trial.clone()}
+	if filter != nil {
+		s = &trialSource{source: s, filter: filter}
 	}
 	return &Reader{s}, nil
 }

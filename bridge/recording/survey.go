@@ -193,7 +193,9 @@ func (s *surveyor) message(rec *Record) {
 		if s.out.FirstLog.IsZero() {
 			s.out.FirstLog = at
 		}
-		s.out.LastLog = at
+		if at.After(s.out.LastLog) {
+			s.out.LastLog = at
+		}
 	}
 	key := place{rec.Robot, rec.Device.Addr}
 	d := s.last[key]

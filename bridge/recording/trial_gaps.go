@@ -6,12 +6,16 @@ import (
 	"slices"
 )
 
+// maxResetPause is the time, in s, that a reset may take: its default ttl, and the grace after that.
+const maxResetPause = 12
+
 // Margins is the time, in s on a world's clock, that one of its trials lacks of a recording.
-// The time between two of the world's own trials counts against neither.
+// The time between two of the world's own trials counts against neither, unless it is too long for
+// the reset in it. Then the excess counts against both, because nothing shows when the reset was.
 type Margins struct {
-	Before      float64 // from the start of the recording to the world's first trial
-	After       float64 // from the world's last trial to the end of the recording
-	HasRestarts bool    // the world has other trials
+	Before      float64 // from the start of the recording to the world's first trial, or such an excess
+	After       float64 // from the world's last trial to the end of the recording, or such an excess
+	HasRestarts bool    // the world has other trials, or a lead-in
 }
 
 // Margins returns those of a world in the trial that f is a view of. It reports false for other files and worlds.
@@ -23,10 +27,11 @@ func (f *File) Margins(world string) (Margins, bool) {
 	return margins, ok
 }
 
-// instant is the time of a message, in s, on three clocks.
+// instant is the time of a message, in s, on four clocks.
 type instant struct {
 	inWorld, inRun float64 // see Interleaving
 	arrival        float64 // 0 if unknown
+	stamp          float64
 }
 
 // extent is the time from one message to another.
@@ -40,18 +45,29 @@ func (e *extent) including(other *extent) *extent {
 	return &extent{first: e.first, last: other.last}
 }
 
+// extendTo takes the next message. One from a backlog can have an earlier arrival time than those before it.
+func (e *extent) extendTo(now instant) {
+	if now.arrival != 0 {
+		e.first.arrival = min(e.first.arrival, now.arrival)
+		now.arrival = max(now.arrival, e.last.arrival)
+	}
+	e.last = now
+}
+
 // trialGaps finds what the trials of a recording lack, which no single trial shows.
 type trialGaps struct {
 	clocks     Interleaving
 	sessions   map[string]SessionProgress // by robot
 	whole      *extent
 	epochs     map[epochOf]*extent
+	resets     resetMarks
 	unanswered []Record           // the first NoAnswer of each robot
+	cutShort   []Record           // those of UnconfirmedEnd
 	firstData  map[string]epochOf // by robot
 }
 
-func newTrialGaps() *trialGaps {
-	return &trialGaps{sessions: map[string]SessionProgress{}, epochs: map[epochOf]*extent{}, firstData: map[string]epochOf{}}
+func newTrialGaps(resets resetMarks) *trialGaps {
+	return &trialGaps{sessions: map[string]SessionProgress{}, epochs: map[epochOf]*extent{}, resets: resets, firstData: map[string]epochOf{}}
 }
 
 func (g *trialGaps) take(rec *Record, epoch epochOf) {
@@ -60,6 +76,8 @@ func (g *trialGaps) take(rec *Record, epoch epochOf) {
 		g.sessions[rec.Robot] = g.clocks.BeginSession(rec.World)
 	case rec.Kind == Data:
 		g.takeMessage(rec, epoch)
+	case rec.Cause == UnconfirmedEnd:
+		g.cutShort = append(g.cutShort, *rec)
 	case rec.Cause == NoAnswer && !slices.ContainsFunc(g.unanswered, func(known Record) bool { return known.Robot == rec.Robot }):
 		g.unanswered = append(g.unanswered, *rec)
 	}
@@ -74,7 +92,7 @@ func (g *trialGaps) takeMessage(rec *Record, epoch epochOf) {
 		g.firstData[rec.Robot] = epoch
 	}
 	g.clocks.Advance(session, rec.Header.Addr, rec.Header.Timestamp)
-	now := instant{inWorld: session.World.Elapsed, inRun: g.clocks.Elapsed}
+	now := instant{inWorld: session.World.Elapsed, inRun: g.clocks.Elapsed, stamp: rec.Header.Timestamp}
 	now.arrival, _ = rec.Arrival()
 	if g.whole == nil {
 		g.whole = &extent{first: now}
@@ -82,19 +100,22 @@ func (g *trialGaps) takeMessage(rec *Record, epoch epochOf) {
 	if g.epochs[epoch] == nil {
 		g.epochs[epoch] = &extent{first: now}
 	}
-	g.whole.last = now
-	g.epochs[epoch].last = now
+	g.whole.extendTo(now)
+	g.epochs[epoch].extendTo(now)
 }
 
 // Arrival returns the time, in s, at which a message was recorded, if the recording has it.
 func (r *Record) Arrival() (float64, bool) {
 	arrival := float64(r.Logged.UnixMicro()) / 1e6
-	// MCAP has the timestamp in place of an unknown arrival time.
-	if r.Logged.IsZero() || math.Abs(arrival-r.Header.Timestamp) < 2e-6 {
+	if r.Logged.IsZero() || !IsArrival(arrival, r.Header.Timestamp) {
 		return 0, false
 	}
 	return arrival, true
 }
+
+// IsArrival reports whether a message's logged time, in s, is an arrival time. MCAP has the
+// timestamp in place of an unknown one.
+func IsArrival(logged, stamp float64) bool { return !(math.Abs(logged-stamp) < 2e-6) }
 
 // marginsIn returns the margins of the worlds in a trial.
 func (g *trialGaps) marginsIn(table trialTable, trial int) map[string]Margins {
@@ -110,16 +131,40 @@ func (g *trialGaps) marginsIn(table trialTable, trial int) map[string]Margins {
 			continue
 		}
 		lastTrial := trials[len(trials)-1]
-		margins := Margins{HasRestarts: lastTrial > 0}
-		if trial == 0 {
+		margins := Margins{HasRestarts: lastTrial != trials[0]}
+		if trial == trials[0] {
 			margins.Before = own.secondsBetween(g.whole.first, own.first)
 		}
 		if trial == lastTrial {
 			margins.After = own.secondsBetween(own.last, g.whole.last)
 		}
+		for epoch := range trials {
+			if trials[epoch] == trial {
+				margins.Before += g.outageBefore(epochOf{world, epoch})
+				margins.After += g.outageBefore(epochOf{world, epoch + 1})
+			}
+		}
 		all[world] = margins
 	}
 	return all
+}
+
+// outageBefore returns the seconds without a message that the reset which opened an epoch does not explain.
+// A paused world loses no time on its own clock, and a fast one loses more than the reset took.
+func (g *trialGaps) outageBefore(epoch epochOf) float64 {
+	earlier := g.epochs[epochOf{epoch.world, epoch.number - 1}]
+	own := g.epochs[epoch]
+	if !g.resets[epoch].isByReset || earlier == nil || own == nil {
+		return 0
+	}
+	pause := own.first.stamp - earlier.last.stamp
+	if own.first.arrival != 0 && earlier.last.arrival != 0 {
+		pause = min(pause, own.first.arrival-earlier.last.arrival)
+	}
+	if pause > maxResetPause {
+		return pause - maxResetPause
+	}
+	return 0
 }
 
 // secondsBetween uses arrival times, or else the speed that the world's clock had during e.
@@ -139,7 +184,17 @@ func (g *trialGaps) unansweredIn(table trialTable, trial int) (records []Record)
 	for _, rec := range g.unanswered {
 		_, hasAnswered := g.sessions[rec.Robot]
 		first, hasData := g.firstData[rec.Robot]
-		if !hasAnswered || hasData && trial < table.trialOf(first.world, first.number) {
+		if !hasAnswered || hasData && trial < table.trialFrom(first.world, first.number) {
+			records = append(records, rec)
+		}
+	}
+	return records
+}
+
+// cutShortBefore returns the UnconfirmedEnd of each robot whose world's readings stop in an earlier trial.
+func (g *trialGaps) cutShortBefore(table trialTable, trial int) (records []Record) {
+	for _, rec := range g.cutShort {
+		if trial > table.trialOf(rec.World, math.MaxInt) {
 			records = append(records, rec)
 		}
 	}

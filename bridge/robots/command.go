@@ -6,6 +6,7 @@ import (
 
 	"callboard/bridge/drive/motion"
 	"callboard/bridge/drive/pilot"
+	"callboard/bridge/drive/sender"
 	"callboard/bridge/robots/layout"
 	"callboard/player"
 	"callboard/player/client"
@@ -47,6 +48,9 @@ func (r *Robots) Command(ctx context.Context, c protocol.Command) (any, error) {
 	if one == nil {
 		return nil, noRobot(c.Robot)
 	}
+	if from := sender.From(ctx); from.Abandons > 0 {
+		r.abandonRenamed(c.Robot, from)
+	}
 	if one.session.client == nil {
 		return nil, takesNoCommands(c.Robot)
 	}
@@ -62,7 +66,7 @@ func (r *Robots) Command(ctx context.Context, c protocol.Command) (any, error) {
 	if one.reckoning.placeWithoutDriver(c) {
 		return nil, nil
 	}
-	return one.pilot.Do(ctx, c)
+	return one.do(ctx, c)
 }
 
 // Forward queues an encoded command or request for a robot, without blocking. h.Addr

@@ -14,3 +14,12 @@ func threadTime() (time.Duration, bool) {
 	err := unix.ClockGettime(unix.CLOCK_THREAD_CPUTIME_ID, &used)
 	return time.Duration(used.Nano()), err == nil
 }
+
+// processTime returns the CPU time of all threads, or 0 if the system does not report it.
+func processTime() time.Duration {
+	var used unix.Timespec
+	if unix.ClockGettime(unix.CLOCK_PROCESS_CPUTIME_ID, &used) != nil {
+		return 0
+	}
+	return time.Duration(used.Nano())
+}

@@ -27,6 +27,7 @@ type fairShares struct {
 
 	runnable  [1]metrics.Sample
 	sampledAt time.Duration
+	usage     usageMeter
 }
 
 // lane is a queue of the policy, for work that is done one piece after another.
@@ -51,12 +52,16 @@ func (f *fairShares) measureCPUUntil(end time.Duration) {
 	f.cpuUntil.Store(max(f.cpuUntil.Load(), int64(end)))
 }
 
-// Installing is called before the subscriptions of a key change.
-func (r *Robots) Installing(key subscribe.Key) {
+// Installing is called before the subscriptions of a key change. They may be cheaper if one ends or is replaced.
+func (r *Robots) Installing(key subscribe.Key, mayBeCheaper bool) {
 	f := r.fairness
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.policy.Changed(f.now(), key)
+	if mayBeCheaper {
+		f.policy.Changed(f.now(), key)
+	} else {
+		f.policy.Added(f.now())
+	}
 	f.publish()
 }
 
@@ -117,6 +122,10 @@ func (f *fairShares) charge(l *lane, w fairness.Work, isShared bool) {
 	audience := fairness.Audience{Anywhere: hasOtherClients || hasRules}
 	audience.AtQueue = audience.Anywhere && isShared
 	skip, isSkipped := f.policy.Charge(&l.queue, w, audience)
+	if !isSkipped && w.To-f.usage.readAt >= fairness.UsageInterval {
+		f.usage.readAt = w.To
+		skip, isSkipped = f.policy.Sample(w.To, f.usage.read(), audience)
+	}
 	if isSkipped {
 		f.owner.config.Skipping(fairness.Event{Key: skip.Key, State: fairness.Begun, Length: skip.Length, Again: skip.Again, Robots: f.owner.skippableRobots()})
 		f.publish()

@@ -128,6 +128,9 @@ func (r *robot) advance(now float64) {
 		r.clips.EndIfQuiet()
 	}
 	r.reviewStart(now)
+	if r.suspension.review(now) {
+		r.session.owner.supplyChanges.Add(1)
+	}
 	r.reviewTopics()
 	if subscribe.ServesLimit(r.matching) {
 		r.hasServedLimit.Store(true)

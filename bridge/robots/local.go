@@ -53,6 +53,9 @@ func (l *Local) Command(connection string, m protocol.Command) (any, error) {
 	if m.Name == protocol.CommandForget {
 		return nil, fail(protocol.NotFound, "nothing to forget: the robots and devices of a run stay until it ends")
 	}
+	if m.Name == protocol.CommandReset {
+		return nil, fail(protocol.Conflict, "reset does not work in callboard run, where each run is one trial; repeat the run with --seeds")
+	}
 	if r := l.byName[m.Robot]; r != nil {
 		return r.Command(l.now, connection, m, l.Latching)
 	}

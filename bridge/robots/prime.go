@@ -26,6 +26,18 @@ func (r *Robots) PrimeFor(subs []*subscribe.Subscription) {
 	r.primeNamed(slices.Compact(all))
 }
 
+// CountPrimed returns at most how many robots of a fleet may notify the given subscriptions.
+func CountPrimed(subs []*subscribe.Subscription, fleet int) (count int) {
+	for _, sub := range subs {
+		names, limited := candidateNames(sub)
+		if !limited {
+			return fleet
+		}
+		count += len(names)
+	}
+	return min(count, fleet)
+}
+
 func (r *Robots) primeNamed(names []string) {
 	for _, name := range names {
 		one := r.find(name)

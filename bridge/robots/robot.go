@@ -42,6 +42,12 @@ type robot struct {
 	forgetting bool // forget has dropped an open ROS sensor, and the next session has yet to begin; guarded by the testing lock
 	forgotten  bool // its world does not miss it; guarded by the testing lock
 
+	formerNames []string // of its devices, before reloads; set before others see the robot
+
+	resetWatch atomic.Pointer[resetWatch] // nil unless it is being reset
+	suspension suspension
+	oldStalls  []player.Addr // as a standby has them from the active
+
 	record         atomic.Pointer[memory.Entry]
 	isRecordDue    atomic.Bool // see noteRecordChange
 	hasServedLimit atomic.Bool // a limit's fleet function has read it; a cut link does not end that
@@ -101,7 +107,7 @@ func (r *robot) succeed(old *robot) {
 	r.pilot.Succeed(old.pilot)
 	old.session.testing.Lock()
 	defer old.session.testing.Unlock()
-	hasSameDevices := r.session.server.Address == old.session.server.Address && slices.Equal(r.patterns, old.patterns)
+	hasSameDevices := r.hasDevicesOf(old)
 	r.forgotten = old.forgotten
 	for _, in := range old.publishedInputs {
 		r.publishedInputs = append(r.publishedInputs, new(*in))

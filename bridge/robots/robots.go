@@ -148,6 +148,9 @@ type Config struct {
 
 	// SinkDelay returns how long inputs have waited in Sink, which counts as being behind. It must not block. Default: 0.
 	SinkDelay func() time.Duration
+	// Unpacked keeps the objects of matches in JSON, for a store that holds no packed ones.
+	// An inbox must count what is stored of it, or it would overflow when it is restored.
+	Unpacked bool
 }
 
 // Sink takes what comes from the robots. Its methods are called from the
@@ -213,6 +216,7 @@ type Robots struct {
 	ledger    *ledger.Ledger
 	records   *recordKeeper
 	orders    holds.Book
+	trials    trials
 	comparing comparing
 	frames    shadow.Frames // of a standby; see Follow
 

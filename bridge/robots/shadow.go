@@ -1,6 +1,7 @@
 package robots
 
 import (
+	"slices"
 	"time"
 
 	"callboard/bridge/extensions/rules/clip"
@@ -20,6 +21,7 @@ func (r *robot) begin(devices []*player.Device) {
 	r.published = nil
 	r.endAwayRules()
 	r.recall()
+	r.suspension.note(slices.ContainsFunc(devices, func(d *player.Device) bool { return d.Annotation.Resetting }), r.session.now())
 	server := r.session.serverKind(devices)
 	r.clips.Up(devices)
 	r.core.Up(devices, server)
@@ -42,6 +44,7 @@ func (r *robot) begin(devices []*player.Device) {
 // end ends it.
 func (r *robot) end() {
 	r.published = nil
+	r.suspension.note(false, 0)
 	r.core.Down()
 	select {
 	case <-r.session.ending:
@@ -77,6 +80,9 @@ func (r *robot) follows() bool {
 }
 
 func (r *robot) changed(d *player.Device) {
+	if !d.Annotation.Published {
+		r.suspension.note(d.Annotation.Resetting, r.session.now())
+	}
 	r.clips.Known(d)
 	r.core.Known(d)
 	if r.trail != nil {
@@ -100,6 +106,9 @@ func (r *robot) arrive(x player.Reading) (holds bool) {
 		r.passed()
 		r.post()
 		return r.core.Holding() || !r.behind() && r.matching.Holding()
+	}
+	if r.trail != nil {
+		r.replicateTrial(x.Device)
 	}
 	r.test(x)
 	if r.trail != nil {
@@ -195,6 +204,7 @@ func (r *robot) postState() {
 	r.post() // initial notifications precede the state that includes them
 	state := &shadow.State{Version: version, Held: r.matching.Holding(), Policies: policies, Histories: r.matching.Histories()}
 	state.Skipped = r.matching.SkippedKeys()
+	state.Trial = r.currentTrial()
 	state.NoPlayer, state.World = r.session.client == nil, r.session.server.World
 	r.session.owner.config.Post(r.name, nil, r.session.decoded, r.trail.Post(state))
 }
@@ -258,6 +268,8 @@ func of(x shadow.Item) (robot string, version uint64) {
 		return x.Robot, 0
 	case *shadow.Anew:
 		return x.Robot, 0
+	case *shadow.Trial:
+		return x.Robot, 0
 	case *shadow.Forgot:
 		return x.Robot, 0
 	}
@@ -278,6 +290,7 @@ func (r *robot) follow(items []shadow.Item, by func(version uint64) *subscribe.C
 		}
 		_, version := of(x)
 		r.followDevices(x)
+		r.followTrial(x)
 		r.shadow.Follow(r.instant(), x, by(version))
 	}
 	r.shadow.Advance()
@@ -299,6 +312,7 @@ func (r *Robots) each(do func(*robot)) {
 // Forget says that the active begins to tell anew.
 func (r *Robots) Forget() {
 	r.RemovePublished(r.Published()...)
+	r.trials.unfollow()
 	r.each(func(one *robot) { one.shadow.Forget() })
 }
 
@@ -348,6 +362,7 @@ func (r *Robots) GoOn(sound []string, missed bool) {
 	for _, one := range r.now().byName {
 		one.core.TakeOver()
 	}
+	r.takeOverResets()
 	r.active.open()
 	r.TellAgain()
 	goesOn := map[string]bool{}

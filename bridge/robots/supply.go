@@ -30,6 +30,7 @@ func (r *robot) supply() blind.Robot {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	out := blind.Robot{Name: r.name, World: s.server.World, Supply: r.matching.Supply(), Away: r.state != protocol.RobotUp, Silent: r.mute}
+	out.Resetting = r.suspension.isReported
 	out.SkippedKeys = r.matching.Skipped()
 	out.Starting = s.now()-r.since < blind.Allowance.Seconds() && !out.Silent && (!out.Away || r.matching.Stats().Readings == 0)
 	r.startingUntil = 0

@@ -37,6 +37,9 @@ var (
 	bucketMembers  = []byte("members")       // handle, id → subscription of an entry's own set
 	bucketEntries  = []byte("entries")       // handle → entry, and what has become of its numbers
 	bucketReadings = []byte("readings")      // id → reading with all keys that it was given to
+
+	// bucketShared is created at its first use, so it is not one of buckets.
+	bucketShared = []byte("state_readings") // handle, number → reading of several true states
 )
 
 var (
@@ -237,6 +240,9 @@ func (s *Store) load(tx *bbolt.Tx) error {
 		s.restore(&api.StampRecord{Stamp: x.stamp})
 	}
 	each := func(bucket []byte, what string, f func(k []byte, d *decoder) error) error {
+		if tx.Bucket(bucket) == nil { // check has found the required ones
+			return nil
+		}
 		return tx.Bucket(bucket).ForEach(func(k, v []byte) error {
 			if err := s.stopped(); err != nil {
 				return err
@@ -265,6 +271,8 @@ func (s *Store) load(tx *bbolt.Tx) error {
 		})
 	}
 	left := map[api.Handle]*loading{}
+	shared := sharedReadings{}
+	defer x.dropUnused(shared)
 	return cmp.Or(
 		each(bucketSessions, "session", func(_ []byte, d *decoder) error {
 			r := &api.SessionRecord{}
@@ -283,7 +291,8 @@ func (s *Store) load(tx *bbolt.Tx) error {
 		records(bucketMembers, "member", func() api.Record { return &api.EntrySubscription{} }),
 		each(bucketReadings, "reading", func(k []byte, d *decoder) error { return s.loadReading(readNumber(k), d, left) }),
 		s.loadEnd(left),
-		records(bucketStates, "state", func() api.Record { return &api.StateRecord{} }),
+		each(bucketShared, "reading of states", shared.load),
+		each(bucketStates, "state", func(_ []byte, d *decoder) error { return s.loadState(d, shared) }),
 		s.loaded(),
 	)
 }
@@ -317,7 +326,7 @@ func empty(tx *bbolt.Tx) error {
 			return err
 		}
 	}
-	return tx.Bucket(bucketMeta).Delete(keyStamp)
+	return cmp.Or(dropShared(tx), tx.Bucket(bucketMeta).Delete(keyStamp))
 }
 
 func (s *Store) restore(r api.Record) {

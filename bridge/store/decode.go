@@ -159,6 +159,7 @@ func (d *decoder) reading() *api.Reading {
 		if both.err != nil {
 			d.fail(both.err)
 		}
+		r.Messages, r.Trial = cutTrial(r.Messages)
 	}
 	return r
 }

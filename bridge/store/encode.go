@@ -177,11 +177,13 @@ func appendReading(b []byte, r *api.Reading) []byte {
 	if r.Turn != 0 {
 		head = binary.AppendUvarint(append(head, withTurn), uint64(r.Turn))
 	}
-	if r.Messages != nil {
+	trial := trialMessage(r)
+	if r.Messages != nil || trial != nil {
 		head = binary.AppendUvarint(append(head, withMessages), uint64(len(r.JSON)))
 	}
-	b = binary.AppendUvarint(b, uint64(len(head)+len(r.JSON)+len(r.Messages)))
-	return append(append(append(b, head...), r.JSON...), r.Messages...)
+	b = binary.AppendUvarint(b, uint64(len(head)+len(r.JSON)+len(r.Messages)+len(trial)))
+	b = append(append(b, head...), r.JSON...)
+	return append(append(b, r.Messages...), trial...)
 }
 
 // What may stand before the object of a reading, which begins with neither.

@@ -88,7 +88,7 @@ func TestEncode(t *testing.T) {
 // TestFormat: what this version of the format looks like stays as it is, so that
 // every program of the version reads it.
 func TestFormat(t *testing.T) {
-	want, err := os.ReadFile(fmt.Sprintf("testdata/records-%d", FormatVersion))
+	want, err := os.ReadFile(fmt.Sprintf("testdata/records-%d", SharedVersion))
 	if err != nil {
 		t.Fatal(err)
 	}

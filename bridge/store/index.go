@@ -13,8 +13,9 @@ type index struct {
 	sessions   map[string]*sessionState
 	entries    map[api.Handle]*entryState
 	tasks      map[uint64]*taskState
-	lastID     uint64 // of readings
-	born       uint64 // tasks that have come
+	sharers    map[sharedKey]int // how many true states have each shared reading
+	lastID     uint64            // of readings
+	born       uint64            // tasks that have come
 
 	dirty        map[place]api.Record // what the database lacks; nil: it has what is gone
 	dirtyEntries map[api.Handle]bool
@@ -47,7 +48,7 @@ func toldUpTo(source api.BrokerID) string { return "s" + string(source) }
 type entryState struct {
 	record   api.EntryRecord
 	members  map[string]bool // its own set
-	trues    map[stateKey]bool
+	trues    trueStates
 	items    []itemState
 	head     int
 	removals int    // since items was last closed up
@@ -58,7 +59,7 @@ type entryState struct {
 func newIndex() *index {
 	return &index{
 		sessions: map[string]*sessionState{}, entries: map[api.Handle]*entryState{}, tasks: map[uint64]*taskState{},
-		dirty: map[place]api.Record{}, dirtyEntries: map[api.Handle]bool{},
+		dirty: map[place]api.Record{}, dirtyEntries: map[api.Handle]bool{}, sharers: map[sharedKey]int{},
 	}
 }
 
@@ -151,7 +152,7 @@ func (x *index) apply(r api.Record, encoded []byte) {
 		x.states(r)
 	case *api.StateRecord:
 		if e := x.entries[r.Handle]; e != nil {
-			x.isTrue(e, stateKey{r.Handle, r.ID, r.Reading.Robot}, r)
+			x.putState(e, r)
 		}
 	case *api.StatesEnded:
 		if e := x.entries[r.Handle]; e != nil {

@@ -11,11 +11,11 @@ import (
 
 // FormatVersion is that of everything in the directory. Who counts it up reads "Versions" in
 // bridge/extensions/standby/pair/DESIGN.md.
-const FormatVersion = 8
+const FormatVersion = 9
 
 // OldestVersion is the first that this program reads: 5 has claims to robots' names
-// beside what 4 has, 6 the terms of a pair, 7 tasks, 8 the turns of readings. Open also
-// migrates directories of format 2.
+// beside what 4 has, 6 the terms of a pair, 7 tasks, 8 the turns of readings, 9 packed objects.
+// Open also migrates directories of format 2.
 const OldestVersion = 4
 
 // markerSize is the size of the marker file. It is written once and then

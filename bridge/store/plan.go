@@ -239,6 +239,11 @@ func (p *plan) apply(tx *bbolt.Tx) error {
 }
 
 func (c *change) apply(tx *bbolt.Tx) error {
+	if bytes.Equal(c.bucket, bucketShared) {
+		if _, err := tx.CreateBucketIfNotExists(bucketShared); err != nil {
+			return err
+		}
+	}
 	if c.record == nil {
 		return tx.Bucket(c.bucket).Delete(c.key)
 	}

@@ -2,6 +2,7 @@ package store
 
 import (
 	"fmt"
+	"iter"
 	"slices"
 
 	"callboard/bridge/overlay/api"
@@ -84,21 +85,23 @@ func (s *Store) exchange(with *Snapshot) error {
 // maxBytes of records make a piece of a snapshot, which can be sent by itself.
 const maxBytes = 1 << 20
 
-// Pieces cuts a snapshot's records as encoded into pieces that DecodeRecords reads,
-// each of some size. A piece is valid until the next; an error is the last.
-func (s *Snapshot) Pieces(yield func([]byte, error) bool) {
-	var piece []byte
-	for i, r := range s.Records {
-		var err error
-		if piece, err = AppendRecord(piece, r); err != nil {
-			yield(nil, err)
-			return
-		}
-		if len(piece) >= maxBytes || i == len(s.Records)-1 {
-			if !yield(piece, nil) {
+// Pieces cuts a snapshot's records into pieces that DecodeRecords reads, each of some size,
+// for a reader of versions up to newest. A piece is valid until the next; an error is the last.
+func (s *Snapshot) Pieces(newest int) iter.Seq2[[]byte, error] {
+	return func(yield func([]byte, error) bool) {
+		var piece []byte
+		for i, r := range s.Records {
+			var err error
+			if piece, err = AppendRecordAs(piece, r, newest); err != nil {
+				yield(nil, err)
 				return
 			}
-			piece = piece[:0]
+			if len(piece) >= maxBytes || i == len(s.Records)-1 {
+				if !yield(piece, nil) {
+					return
+				}
+				piece = piece[:0]
+			}
 		}
 	}
 }

@@ -12,8 +12,7 @@ type Predecessors map[string]uint64
 
 // Add records a command for the robots earlier, if it may concern one of the robots own.
 func (p *Predecessors) Add(own, earlier string, number uint64) {
-	bothPatterns := protocol.IsPattern(own) && protocol.IsPattern(earlier)
-	if !bothPatterns && !selects(own, earlier) && !selects(earlier, own) {
+	if !MayShareRobot(own, earlier) {
 		return
 	}
 	if *p == nil {
@@ -30,6 +29,12 @@ func (p Predecessors) Last(robot string) (last uint64) {
 		}
 	}
 	return last
+}
+
+// MayShareRobot reports whether two names or patterns may select the same robot. Any two patterns may.
+func MayShareRobot(a, b string) bool {
+	bothPatterns := protocol.IsPattern(a) && protocol.IsPattern(b)
+	return bothPatterns || selects(a, b) || selects(b, a)
 }
 
 func selects(pattern, robot string) bool {

@@ -87,6 +87,20 @@ func TestLatestEndIsKeptLongest(t *testing.T) {
 	}
 }
 
+// A release can reach a broker after a hold that was accepted later.
+func TestReleaseEndsNoLaterHold(t *testing.T) {
+	for _, robots := range []string{"r0", "r*"} {
+		b := new(Book)
+		earlier := *accept(b, "ada", "hold", robots).Hold
+		release := accept(b, "ada", "release", robots).Release
+		later := *accept(b, "bob", "hold", robots).Hold
+		kept := b.Release("r0", List{earlier, later}, release)
+		if len(kept) != 1 || kept[0].By != "bob" {
+			t.Errorf("release of %s: r0 keeps %+v, want only the hold of bob", robots, kept)
+		}
+	}
+}
+
 func TestReleaseByTheLabelOfAnotherToken(t *testing.T) {
 	own := Hold{Token: "ada", Reason: "wheel", Label: "a"}
 	other := Hold{Token: "bob", Reason: "battery", Label: "b"}

@@ -53,3 +53,18 @@ func TestAbandonmentEndsOnlyEarlierVelocities(t *testing.T) {
 		t.Error("the later velocity does not run")
 	}
 }
+
+func TestCarriedDeviceKeepsItsStopAcrossALaterConnectionWithoutIt(t *testing.T) {
+	base := player.Addr{Interf: player.InterfacePosition2D}
+	old := &Machine{}
+	old.device(base).motion = &Command{From: sender.Sender{ID: "a"}, Number: 1, Kind: Velocity, Device: base, plain: true}
+	m := &Machine{}
+	m.Succeed(old)
+	m.Connected([]player.Addr{base})
+	m.Disconnected()
+	m.Submit(time.Unix(1, 0), &Command{From: sender.Sender{ID: "a", Release: true, Abandons: 1}, Kind: Stop})
+	m.Connected(nil)
+	if !m.Owes() {
+		t.Error("the stop is forgotten")
+	}
+}

@@ -42,6 +42,7 @@ type device struct {
 	certain  bool // motion is what the device was last told, by anybody
 	opaque   bool // its last message had an unknown effect
 	reducing bool // the velocity of motion has been lowered, and must be sent again
+	carried  bool // it came from an earlier machine, and no connection has listed it yet: see Succeed
 }
 
 // Machine owns the motion of one robot. The zero value is disconnected and owes no stop.
@@ -60,6 +61,8 @@ type Machine struct {
 	HoldClock func() float64
 	// AwaitsOrders makes motions wait in the queue, because another broker may know of a hold.
 	AwaitsOrders bool
+	// Resetter is the ID of a sender that is resetting the robot, or "". The motions of all others wait in the queue.
+	Resetter string
 	// SilentSince returns when the connected server stopped reading, or zero. nil: it never does.
 	SilentSince func() time.Time
 
@@ -105,6 +108,7 @@ func (m *Machine) Inherit() { m.inherited, m.record = true, unknown }
 // Connected reports a new connection, with the robot's devices that can move.
 func (m *Machine) Connected(devices []player.Addr) {
 	m.connected, m.listed, m.haltAt = true, devices, time.Time{}
+	m.dropForeignDevices()
 	if m.hasHolds() || m.progress != stopConfirmed {
 		m.stopAll()
 	}
@@ -144,7 +148,7 @@ func (d *device) doubt(why Reason) {
 // Submit queues a command. Each command gets exactly one Reply.
 func (m *Machine) Submit(now time.Time, c *Command) {
 	if c.From.Abandons > 0 {
-		m.abandon(c.From)
+		m.Abandon(c.From)
 		m.reply(c, nil) // the stop stays due while the robot is away
 		return
 	}

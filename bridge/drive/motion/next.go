@@ -179,6 +179,10 @@ func (m *Machine) runnable(now time.Time) *Command {
 			blocked[c.From.ID] = blocked[c.From.ID] || c.Opaque || c.MovesArm // a stop replaces only a known motion
 			continue
 		}
+		if m.awaitsReset(c) {
+			blocked[c.From.ID] = blocked[c.From.ID] || c.Opaque || c.MovesArm
+			continue
+		}
 		if ready && !blocked[c.From.ID] && m.refuse(now, c) {
 			return nil
 		}

@@ -96,6 +96,7 @@ var table = append([]command{
 			return iface.ReqSimulationSetPose2D, &iface.SimulationPose2DReq{Name: iface.CString(robot), Pose: iface.Pose2D{Px: a[0], Py: a[1], Pa: a[2]}}, nil
 		},
 	},
+	{name: protocol.CommandReset, args: "no arguments; in a simulation, returns to the start and begins a new trial", interf: player.InterfaceSimulation},
 	{
 		name: "get_pose", args: "no arguments; in a simulation", interf: player.InterfaceSimulation, request: true,
 		build: func(robot string, _ []float64) (uint8, any, any) {

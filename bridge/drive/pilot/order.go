@@ -35,6 +35,9 @@ func newOrder(now time.Time, from sender.Sender, m protocol.Command, model strin
 	if !(m.TTL >= 0 && m.TTL <= longestTTL.Seconds()) {
 		return nil, fail(protocol.BadMessage, "ttl is %v; expected seconds from 0 to %v", m.TTL, longestTTL.Seconds())
 	}
+	if known.name == protocol.CommandReset { // the broker splits it into other commands
+		return nil, fail(protocol.BadMessage, "command reset cannot have a key; send it without one")
+	}
 	o := &order{known: known, index: m.Index, ttl: cmp.Or(duration(m.TTL), defaultTTL), name: m.Robot}
 	o.From, o.Awaited, o.Expires = from, known.request, now.Add(o.ttl)
 	if known.interf == player.InterfaceSimulation {

@@ -201,6 +201,8 @@ func (p *Pilot) expired(c *call) error {
 		return fail(protocol.Unavailable, "%s did not answer %s within %v; it may have been executed", name, c.known.name, c.ttl)
 	case p.machine.AwaitsOrders && c.Kind != motion.Stop:
 		return fail(protocol.Unavailable, "%s: its broker has just started, and is still asking its neighbours for holds; the command %s waited %v and was dropped", name, c.known.name, c.ttl)
+	case p.machine.Resetter != "" && c.Kind != motion.Stop:
+		return fail(protocol.Unavailable, "%s is being reset; the command %s waited %v and was dropped", name, c.known.name, c.ttl)
 	case !p.robot.IsUp():
 		return fail(protocol.Unavailable, "%s is away; the command %s waited %v and was dropped", name, c.known.name, c.ttl)
 	case c.server != nil && !c.server.IsUp():

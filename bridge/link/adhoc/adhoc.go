@@ -1,7 +1,7 @@
 // Package adhoc holds the rules by which brokers that move find their neighbours:
 // beacons make links and end them, and say what they cost. It is a pure state
 // machine: it reads no clock, starts no goroutine, touches no socket. See DESIGN.md;
-// H1, H2 and H3 are rules of the overlay's description, H6 and H7 ours.
+// it states H1, H3 and H7, and the overlay's states H2 and H6.
 package adhoc
 
 import (

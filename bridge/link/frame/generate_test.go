@@ -102,6 +102,8 @@ func (g *generator) value(v reflect.Value) {
 		v.SetBool(rapid.Bool().Draw(g.t, "bool"))
 	case reflect.Uint64:
 		v.SetUint(rapid.Uint64().Draw(g.t, "uint64"))
+	case reflect.Uint32:
+		v.SetUint(uint64(rapid.Uint32().Draw(g.t, "uint32")))
 	case reflect.Uint8:
 		v.SetUint(uint64(rapid.Uint8().Draw(g.t, "uint8")))
 	case reflect.Int, reflect.Int64:

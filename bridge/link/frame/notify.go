@@ -147,6 +147,9 @@ func (d *Decoder) readingFields() *api.Reading {
 	if d.has(&left) {
 		r.Roster = d.uint(math.MaxUint64)
 	}
+	if d.has(&left) {
+		r.Trial = uint32(d.uint(math.MaxUint32))
+	}
 	d.skip(left)
 	return r
 }
@@ -199,6 +202,7 @@ func (e *Encoder) matched(m *protocol.Matched) {
 }
 
 func (e *Encoder) readingFields(r *api.Reading) {
+	head := len(e.b)
 	e.b = append(e.b, cborhead.Array|9)
 	e.name(r.Robot)
 	e.name(r.Interface)
@@ -207,4 +211,8 @@ func (e *Encoder) readingFields(r *api.Reading) {
 	e.bytes(r.Messages)
 	e.b = cborhead.AppendHead(appendInt(e.b, int64(r.Arrived)), cborhead.Uint, uint64(r.Turn))
 	e.b = cborhead.AppendHead(e.b, cborhead.Uint, r.Roster)
+	if r.Trial != 0 { // an absent field is 0
+		e.b[head] = cborhead.Array | 10
+		e.b = cborhead.AppendHead(e.b, cborhead.Uint, uint64(r.Trial))
+	}
 }

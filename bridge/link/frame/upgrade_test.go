@@ -172,6 +172,7 @@ func TestUnknownRoutedBody(t *testing.T) {
 // One multicast reading serves receivers of both releases.
 func TestLaterSharedReading(t *testing.T) {
 	e, m := NewEncoder(), notify(1, 1)
+	m.Reading.Trial = 2 // so that no known field is omitted
 	shared := append(e.AppendReading(nil, m.Reading), "\x63new"...)
 	shared[0]++
 	data, _ := e.Append(nil, []api.Message{m}, m.Reading)

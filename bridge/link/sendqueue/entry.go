@@ -12,6 +12,9 @@ const (
 	headerBytes = 48
 	// entryBytes is about what an entry takes in memory beside its payload.
 	entryBytes = 384
+	// A notification's further subscriptions each take about so much on the wire, and in memory.
+	nameWireBytes   = 8
+	nameMemoryBytes = 64
 	// longBytes is the size above which a message may take a noticeable time on a slow link.
 	longBytes = 2 << 10
 )
@@ -43,13 +46,13 @@ type sharedReading struct {
 func newHitEntry(hit *api.KeyHit, shared *sharedReading) *entry {
 	item := api.Item{Kind: api.ItemNotification, From: hit.Seq, To: hit.Seq, Names: hit.Names, Incarnation: hit.Incarnation}
 	e := &entry{key: hit.Key, item: item, hit: hit, shared: shared}
-	e.size = headerBytes + valueBytes(hit.Names) + partsFor(hit.Names).bytesOf(shared.Reading)
+	e.size = headerBytes + NamesBytes(hit.Names) + partsFor(hit.Names).bytesOf(shared.Reading)
 	shared.hits = append(shared.hits, e)
 	return e
 }
 
 func (u *usage) newItemEntry(key api.Key, item api.Item) *entry {
-	e := &entry{key: key, item: item, size: headerBytes + valueBytes(item.Names)}
+	e := &entry{key: key, item: item, size: headerBytes + NamesBytes(item.Names)}
 	if item.Reading != nil {
 		e.shared = u.share(item.Reading)
 		e.size += allParts.bytesOf(item.Reading)
@@ -72,6 +75,11 @@ func (e *entry) readingBytes() int {
 		return 0
 	}
 	return e.parts().bytesOf(e.shared.Reading)
+}
+
+// NamesBytes estimates what the subscriptions of a notification add to its header on the wire.
+func NamesBytes(names []protocol.Matched) int {
+	return nameWireBytes*max(len(names)-1, 0) + valueBytes(names)
 }
 
 func valueBytes(names []protocol.Matched) (bytes int) {
@@ -113,7 +121,7 @@ func (p parts) of(r *api.Reading) *api.Reading {
 	if p.bytesOf(r) == allParts.bytesOf(r) {
 		return r
 	}
-	stripped := &api.Reading{Robot: r.Robot, Interface: r.Interface, Index: r.Index, Time: r.Time, Arrived: r.Arrived, Turn: r.Turn, Roster: r.Roster}
+	stripped := &api.Reading{Robot: r.Robot, Interface: r.Interface, Index: r.Index, Time: r.Time, Arrived: r.Arrived, Turn: r.Turn, Roster: r.Roster, Trial: r.Trial}
 	if p.hasJSON {
 		stripped.JSON = r.JSON
 	}
@@ -169,5 +177,5 @@ func ownBytes(e *entry) int {
 	if e.message != nil {
 		return entryBytes + e.size
 	}
-	return entryBytes + valueBytes(e.item.Names)
+	return entryBytes + nameMemoryBytes*max(len(e.item.Names)-1, 0) + valueBytes(e.item.Names)
 }

@@ -11,6 +11,18 @@ import (
 // and a client that keeps asking would pile them up.
 const maxCallWait = 30 * time.Second
 
+// CanShed reports whether a queue limits the memory of such messages by dropping or replacing them.
+func CanShed(message api.Message) bool {
+	switch m := message.(type) {
+	case *api.NotifyMessage, *api.ReplayMessage:
+		return true
+	case *api.RoutedMessage:
+		_, isSnapshot := m.Body.(*api.Recalled)
+		return isSnapshot
+	}
+	return false
+}
+
 // dropExpired removes the long calls and answers of a lane that have waited too long.
 func (l *lane) dropExpired(now time.Duration) {
 	l.dropWaiting(func(e *entry) bool { return now-e.addedAt > maxCallWait })
@@ -21,6 +33,15 @@ func (l *lane) dropSnapshots(key api.Key) {
 	l.dropWaiting(func(e *entry) bool {
 		return e.size > longBytes && snapshotOf(e.message).Asked.Key == key
 	})
+}
+
+// dropItems removes the waiting items of a key whose client has moved to its source. If the client
+// returns, the source sends them again, and the stale ones would hold those up.
+func (l *lane) dropItems(key api.Key) {
+	if l.lengthThroughLastGone() > 0 { // the source may have forgotten them
+		return
+	}
+	l.dropWaiting(func(e *entry) bool { return e.message == nil && e.key == key })
 }
 
 // snapshotOf returns the body of a message in a lane of snapshots.
@@ -35,6 +56,7 @@ func (l *lane) dropWaiting(drops func(*entry) bool) {
 			return false
 		}
 		l.usage.remove(e)
+		l.leaveSlot(e)
 		e.lane = nil
 		return true
 	})

@@ -118,6 +118,10 @@ func (q *Queue) addMessage(m api.Message, now time.Duration) {
 	e := &entry{message: m, size: size, addedAt: now}
 	l := q.laneFor(id, id.isUrgent())
 	switch id.kind {
+	case sequence:
+		if fetch, isFetch := m.(*api.FetchMessage); isFetch && fetch.IsForSource() {
+			l.dropItems(fetch.Key)
+		}
 	case rosters:
 		q.prepareRoster(l, m, size)
 	case snapshots:

@@ -48,6 +48,11 @@ func replay(client string, from, to uint64) *api.ReplayMessage {
 	return m
 }
 
+func fetchForSource(client string) *api.FetchMessage {
+	key := keyOf(client)
+	return &api.FetchMessage{Key: key, Epoch: api.Epoch{Edge: key.Source}}
+}
+
 func describe(message api.Message) (words []string) {
 	switch m := message.(type) {
 	case *api.NotifyMessage:
@@ -108,6 +113,15 @@ func TestOrder(t *testing.T) {
 		"a replay repeats nothing that waits": {[]api.Message{replay("a", 2, 3), replay("a", 1, 4)}, "a#2, a#3, a#1, a#4"},
 		"unless the route has changed": {
 			[]api.Message{replay("a", 1, 1), &api.FetchMessage{Key: keyOf("a")}, replay("a", 1, 1)}, "a#1, FetchMessage, a#1",
+		},
+		"a move to the source drops the key's backlog": {
+			[]api.Message{replay("a", 2, 3), scan("r0", 4, "a", "b"), fetchForSource("a"), replay("a", 1, 2)}, "FetchMessage, a#1, b#4, a#2",
+		},
+		"and its latest readings": {
+			[]api.Message{scan("r0", 1, "viewer"), scan("r0", 2, "viewer"), fetchForSource("viewer"), scan("r0", 3, "viewer")}, "FetchMessage, viewer#3",
+		},
+		"but not the rest of a key that has ended": {
+			[]api.Message{replay("a", 1, 1), &api.GoneMessage{Key: keyOf("a")}, fetchForSource("a")}, "a#1, GoneMessage, FetchMessage",
 		},
 		"a roster announces what it overtakes": {[]api.Message{replay("a", 1, 2), away, away}, "a expects 2, Robots, Robots, a#1, a#2"},
 		"two sessions of one client":           {[]api.Message{twoSessions(1), twoSessions(2)}, "a#1+viewer#1, viewer#1, a#2+viewer#2, viewer#2"},

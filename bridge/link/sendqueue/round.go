@@ -16,6 +16,9 @@ type Round struct {
 	replay *api.ReplayMessage // the last that the round has made
 }
 
+// Bytes estimates the round's size on the wire, before compression.
+func (r *Round) Bytes() int { return r.bytes }
+
 // Fragment is the next part of a long message. The message counts as sent with its last fragment.
 type Fragment struct {
 	Transfer uint32 // the same for all fragments of the message

@@ -132,6 +132,10 @@ type FetchMessage struct {
 	ID    FetchID `wire:"4"`
 }
 
+// IsForSource reports whether the client has moved to the key's source broker. That broker
+// delivers what it retains itself, and takes no items from the old branch.
+func (m *FetchMessage) IsForSource() bool { return m.Epoch.Edge == m.Key.Source }
+
 // ReplayMessage carries what the old edge held, or what the source sends again
 // (R1…R3, S6).
 type ReplayMessage struct {

@@ -9,11 +9,12 @@ type Reading struct {
 	Interface string   `wire:"2,name"` // Player's name: "laser", "ranger", …
 	Index     int      `wire:"3"`      // of the device
 	Time      float64  `wire:"4"`      // s, as Player gives it
-	JSON      []byte   `wire:"5"`      // the reading as an object, which is JSON or CBOR (protocol.Seal); nil if nobody wants it
+	JSON      []byte   `wire:"5"`      // the reading as an object, which is JSON, CBOR or packed (protocol.Seal, Packer); nil if nobody wants it
 	Messages  []byte   `wire:"6"`      // what it came of: see protocol.Notify; nil if nobody wants them
 	Arrived   Instant  `wire:"7"`      // when it was decoded, for measuring the way; 0: not known, or of an earlier life
 	Turn      Turn     `wire:"8"`      // in which it was read; its source broker sets it
 	Roster    uint64   `wire:"9"`      // version of its source's roster when it was read; 0: it comes from a store
+	Trial     uint32   `wire:"10"`     // see protocol.Notify
 	refs      int      // buffers that hold it
 	held      Instant  // since when any has
 	bare      *Reading // itself without messages, once it was needed
@@ -26,7 +27,7 @@ func ReadingFor(r *Reading, names []protocol.Matched) *Reading {
 		return r
 	}
 	if r.bare == nil {
-		r.bare = &Reading{Robot: r.Robot, Interface: r.Interface, Index: r.Index, Time: r.Time, JSON: r.JSON, Arrived: r.Arrived, Turn: r.Turn, Roster: r.Roster}
+		r.bare = &Reading{Robot: r.Robot, Interface: r.Interface, Index: r.Index, Time: r.Time, JSON: r.JSON, Arrived: r.Arrived, Turn: r.Turn, Roster: r.Roster, Trial: r.Trial}
 	}
 	return r.bare
 }

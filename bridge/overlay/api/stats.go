@@ -11,7 +11,9 @@ type Stats struct {
 	Stray       uint64 // matches whose key or subscriptions had ended
 	RunFailures uint64 // conditions that failed while they ran
 	Forgotten   uint64 // sessions whose client did not come back
-	Lost        [whys]uint64
+	Evicted     Losses // notifications given up here; another copy may still reach the client
+	Lost        Losses // numbers in gaps that clients were sent, or whose sequence ended before that
+	Unreported  uint64 // numbers in gaps that wait here, and are not in Lost yet
 
 	Frames        uint64 // given to neighbours
 	Messages      MessageCounts
@@ -47,7 +49,26 @@ type MessageCounts struct {
 	Subscribe, Refresh, Head, Unsubscribe, Gone, Notify, Fetch, Replay, Event, Broken, LinkState, Bulletin, Known, Queues, Routed uint64
 }
 
-// LostBy returns how many numbers became a gap, by reason.
+// Losses counts numbers by the reason of their gap.
+type Losses [whys]uint64
+
+// Add counts some numbers. A reason that this release does not know counts as WhyLost.
+func (l *Losses) Add(why Why, count uint64) {
+	if why < WhyOverflow || why >= whys {
+		why = WhyLost
+	}
+	l[why] += count
+}
+
+// Sum returns the count for all reasons.
+func (l Losses) Sum() (sum uint64) {
+	for _, count := range l {
+		sum += count
+	}
+	return sum
+}
+
+// LostBy returns Lost by the name of each reason.
 func (s *Stats) LostBy() map[string]uint64 {
 	lost := map[string]uint64{}
 	for _, why := range []Why{WhyOverflow, WhyExpired, WhyLost} {

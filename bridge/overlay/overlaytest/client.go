@@ -595,7 +595,7 @@ func (p *client) take(m any) {
 // overflowed reports whether an inbox at an edge has given anything up.
 func (c *cluster) overflowed() bool {
 	for _, x := range c.brokers {
-		if s := added(x.before, x.b.Stats()); s.Lost[api.WhyOverflow]+s.Lost[api.WhyExpired] > 0 {
+		if s := added(x.before, x.b.Stats()); s.Evicted[api.WhyOverflow]+s.Evicted[api.WhyExpired] > 0 {
 			return true
 		}
 	}

@@ -99,6 +99,8 @@ func takerOf(t reflect.Type) taker {
 		return func(d *digest, at unsafe.Pointer) { d.number(uint64(*(*uint8)(at))) }
 	case reflect.Int, reflect.Int64, reflect.Uint, reflect.Uint64, reflect.Float64:
 		return func(d *digest, at unsafe.Pointer) { d.number(*(*uint64)(at)) }
+	case reflect.Uint32:
+		return func(d *digest, at unsafe.Pointer) { d.number(uint64(*(*uint32)(at))) }
 	case reflect.String:
 		return func(d *digest, at unsafe.Pointer) { d.text(*(*string)(at)) }
 	case reflect.Pointer:

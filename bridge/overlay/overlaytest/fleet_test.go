@@ -253,6 +253,36 @@ func TestFleetHardSeeds(t *testing.T) {
 	}
 }
 
+// TestFleetIgnoresAStalledReader: a robot moves on from a broker that has stalled, and then goes away.
+// The stalled broker's roster still has it up, but of an earlier turn.
+func TestFleetIgnoresAStalledReader(t *testing.T) {
+	for seed := range uint64(10) {
+		err := holds(func() {
+			f := newFleet(Seed(seed), nil)
+			f.roam(f.p, 0)
+			f.read(true)
+			f.rest(5)
+			f.p.heard = nil
+			f.states = nil
+			f.hold(f.reader)
+			f.give(2)
+			f.settle()
+			f.read(true)
+			f.settle()
+			f.step(f.reader, &api.RobotState{Robot: rover, State: protocol.RobotAway, Since: f.now})
+			f.settle()
+			wantEvents := []string{"rover of b2 is away", "rover of b3 is up", "rover of b3 is away"}
+			wantStates := []bool{false, true, false}
+			if !slices.Equal(f.p.heard, wantEvents) || !slices.Equal(f.states, wantStates) {
+				failf("the client got %q and %v; expected %q and %v", f.p.heard, f.states, wantEvents, wantStates)
+			}
+		})
+		if err != nil {
+			t.Errorf("seed %d: %v", seed, err)
+		}
+	}
+}
+
 // TestFleetCommand: a broker carries out a command with a key, and dies before anybody
 // hears of it. The next one to read the robot does not carry it out again.
 func TestFleetCommand(t *testing.T) {

@@ -367,7 +367,7 @@ var mutants = []mutanttest.Mutant{
 	{Rule: "G2: an edge that learns it closes the connection", In: "edge.OnSources",
 		From: "			b.AttachedAt(c.Client, c.Newest)\n", To: ""},
 	{Rule: "G3: new subscriptions are told that the registry is away", In: "edge.tellSubscribed",
-		From: "	if p.away && !p.hello { // G3", To: "	if p.away && p.hello && s == nil { // G3"},
+		From: "	if p.warning != \"\" && !p.hello { // G3", To: "	if p.hello && s == nil { // G3"},
 	{Rule: "a reading crosses a link once", In: "network.joined",
 		From: "		if ok && before.Reading == m.Reading {", To: "		if ok && before.Reading == nil {"},
 	{Rule: "an equal hash is a new set too", In: "source.TakeInFrom",
@@ -573,6 +573,6 @@ func TestMutants(t *testing.T) {
 		mutanttest.Tests{Package: "../internal/reconcile"},
 		mutanttest.Tests{Package: "../internal/registry"},
 		mutanttest.Tests{Package: "..", Run: "^TestTrailIsBounded$|^TestRenewalIsStored$|^TestRevivedKey$|^TestRobotIsAwayAfter|^TestReadingComparesOnlyItsStates$|^TestEviction"},
-		mutanttest.Tests{Run: "^TestAvailability|^TestReplay|^TestRestartedState|^TestStateWithoutSource$"},
+		mutanttest.Tests{Run: "^TestAvailability|^TestReplay|^TestReplacedState|^TestRestartedState|^TestStateWithoutSource$"},
 		mutanttest.Tests{Run: "^TestTranscripts$|^TestFleet|^TestSuccessor|^TestRollback|^TestEmptySnapshot"}, mutanttest.Tests{Run: "^TestHardSeeds$"}, mutanttest.Tests{Run: "^TestSchedules$|^TestRoaming$|^TestFieldIsTimely$"})
 }

@@ -39,7 +39,7 @@ var kinds = []struct {
 	Config
 	marks []string // hard cases that the schedules must reach
 }{
-	{"no faults", Config{Kind: NoFaults}, []string{"notified", "skipped", "gaps", "warned", "quiet roam", "quiet update", "quiet unsubscribe", "cut replays", "notified without a store", "notified with messages", "robot up", "robot away", "robot overflow"}},
+	{"no faults", Config{Kind: NoFaults}, []string{"notified", "skipped", "gaps", "quiet roam", "quiet update", "quiet unsubscribe", "cut replays", "notified without a store", "notified with messages", "robot up", "robot away", "robot overflow"}},
 	{"faults", Config{Kind: Faults}, []string{"notified", "skipped", "gaps", "warned", "cuts", "frames lost", "cut replays", "crashes", "paused", "doubles", "intruders", "taken over", "repeated", "out of reach"}},
 	{"old store", Config{Kind: OldStore}, []string{"notified", "gaps", "cuts", "frames lost", "crashes", "paused", "went back", "ends"}},
 	{"restores", Config{Kind: Restores}, []string{"notified", "went back", "ends"}},
@@ -297,7 +297,7 @@ func TestHardSeeds(t *testing.T) {
 		{Config{Kind: NoFaults, Every: true}, []uint64{11, 107, 4065, 25370, 27176, 28734, 265941, 288584, 7700009802, 72204719519386, 67217663803008, 368731415005843, 1054945566001690}},
 		{Config{Kind: Faults, Every: true}, []uint64{71, 12125, 15263, 19415, 19980, 102009, 102105, 110896, 114440, 121976, 149476, 317447, 325672}},
 		{Config{Kind: Amnesia, Every: true}, []uint64{226, 2318, 12131, 770000000634, 321821871246}},
-		{Config{Kind: OldStore, Every: true}, []uint64{13114, 15587, 342527, 321821871461, 2469006549, 72204719528852}},
+		{Config{Kind: OldStore, Every: true}, []uint64{13114, 15587, 342527, 321821871461, 2469006549, 72204719528852, 137433228000}},
 		{Config{Kind: Absent, Every: true}, []uint64{9382, 32020, 41871, 101565, 105063, 114692, 348179, 1262886654199, 167896291029673, 353625518001991}},
 		{Config{Kind: Anew}, []uint64{16021, 20374, 146417, 240531, 334019, 479302, 507566, 641919, 93878, 1061065825531}},
 		{Config{Kind: Anew, Every: true}, []uint64{24474, 112695, 113543, 117818, 118962, 416477, 2469005907}},

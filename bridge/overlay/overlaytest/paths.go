@@ -8,8 +8,8 @@ import (
 
 // added adds up what two lives of a broker have counted.
 func added(a, b api.Stats) api.Stats {
-	for i := range a.Lost {
-		b.Lost[i] += a.Lost[i]
+	for i := range a.Evicted {
+		b.Evicted[i] += a.Evicted[i]
 	}
 	b.Resent += a.Resent
 	b.Unclear += a.Unclear

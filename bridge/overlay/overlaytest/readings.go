@@ -12,7 +12,7 @@ func numberOf(r *api.Reading) string { return strconv.Itoa(int(r.Time)) }
 
 // copied returns a reading as another broker, or a store, has it.
 func copied(r *api.Reading) *api.Reading {
-	return &api.Reading{Robot: r.Robot, Interface: r.Interface, Index: r.Index, Time: r.Time, JSON: r.JSON, Messages: r.Messages, Turn: r.Turn}
+	return &api.Reading{Robot: r.Robot, Interface: r.Interface, Index: r.Index, Time: r.Time, JSON: r.JSON, Messages: r.Messages, Turn: r.Turn, Trial: r.Trial}
 }
 
 // clone returns a frame as the link's other end reads it: readings of its own.

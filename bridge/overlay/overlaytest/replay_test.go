@@ -96,6 +96,32 @@ func TestReplayAfterWarning(t *testing.T) {
 	}
 }
 
+// TestReplacedStateWarns: a client replaces a change subscription while the source is unreachable.
+// Only one with a belief is sure to get a first state, so the other gets a warning.
+func TestReplacedStateWarns(t *testing.T) {
+	for _, hasBelief := range []bool{false, true} {
+		s, p := withoutBelief(t, "2 b1 every")
+		p.reports = hasBelief
+		s.play(t, "attach c b2, changes c a 1, settle, publish b1 1, settle")
+		s.play(t, "cut b1 b2, unsubscribe c a, changes c a 1, settle, period, period")
+		isWarned := strings.Contains(strings.Join(p.heard, "\n"), "a: b1 has not received the subscription yet")
+		if isWarned == hasBelief {
+			t.Errorf("with a belief: %t, warned: %t; the client heard %q", hasBelief, isWarned, p.heard)
+		}
+	}
+}
+
+// TestReplacedStateAtRestartedEdge: a client replaces a change subscription at an edge that has its key
+// only from the store, and moves before the source learns of it. It still gets a first state.
+func TestReplacedStateAtRestartedEdge(t *testing.T) {
+	s, p := withoutBelief(t, "3 b3 every")
+	s.play(t, "attach c b1, changes c a 1, settle, publish b3 1, settle, detach c, kill b1")
+	s.play(t, "attach c b1, unsubscribe c a, changes c a 1, hear c, roam c b3, heal b1 b2, settle, publish b3 1, settle, period")
+	if told := strings.Count(strings.Join(p.heard, "\n"), "a=true"); told != 1 {
+		t.Errorf("the state came %d times: %q", told, p.heard)
+	}
+}
+
 // TestRestartedStateEndsWithOutage: a client reads a first state over its old connection, and
 // its move restarts the subscription. The robot goes away before the source has a new state.
 func TestRestartedStateEndsWithOutage(t *testing.T) {

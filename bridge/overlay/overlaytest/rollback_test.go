@@ -102,18 +102,34 @@ func TestEmptySnapshotCausesNoRenewal(t *testing.T) {
 
 // An edge's unsubscribe ends a revived key, and another rollback undoes that too.
 func TestRollbackAfterEdgeEndedKey(t *testing.T) {
-	var s backupScript
-	s.play(t, "network 2 b1 every, attach local b1, attach c b2, subscribe local a 1, subscribe c a 1, settle")
-	s.play(t, "publish b1 2, settle, period, backup, publish b1 2, settle, restore")
-	s.play(t, "roam c b1, settle, restore, attach local b1, settle, backup")
-	s.play(t, "heal b1 b2, attach c b2, settle, restore, heal b1 b2")
-	for range 12 {
-		s.play(t, "period")
+	untilTombstoneExpires := strings.Repeat("period, ", 12)
+	for name, rollback := range map[string]string{
+		"the edge has a tombstone":  "restore, heal b1 b2, " + untilTombstoneExpires,
+		"the tombstone has expired": untilTombstoneExpires + "restore, heal b1 b2, period, period, ",
+	} {
+		t.Run(name, func(t *testing.T) {
+			var s backupScript
+			s.play(t, "network 2 b1 every, attach local b1, attach c b2, subscribe local a 1, subscribe c a 1, settle")
+			s.play(t, "publish b1 2, settle, period, backup, publish b1 2, settle, restore")
+			s.play(t, "roam c b1, settle, restore, attach local b1, settle, backup")
+			s.play(t, "heal b1 b2, attach c b2, settle")
+			s.play(t, rollback+"publish b1 1, settle")
+			p := s.client("c")
+			if words := p.words(); len(words) != 1 || p.nums[words[0]] != 1 {
+				t.Errorf("the client has %v, want one new sequence with one notification", p.nums)
+			}
+		})
 	}
-	s.play(t, "publish b1 1, settle")
-	p := s.client("c")
-	if words := p.words(); len(words) != 1 || p.nums[words[0]] != 1 {
-		t.Errorf("the client has %v, want one new sequence with one notification", p.nums)
+}
+
+// The backup is older than a key whose notifications all wait at the edge. The first renewal must
+// end that key, or the next match would get a used number and be lost.
+func TestRollbackIsRevealedByUnprocessedNumbers(t *testing.T) {
+	var s backupScript
+	s.play(t, "network 2 b1 every, backup, attach c b2, subscribe c a 1, settle, detach c, publish b1 2, settle")
+	s.play(t, "restore, heal b1 b2, settle, publish b1 1, settle, attach c b2, settle, period, period")
+	if s.marks["notified"] != 3 || s.marks["ends"] != 1 {
+		t.Errorf("%d notifications and %d ended sequences, want 3 and 1\n%s", s.marks["notified"], s.marks["ends"], &s.out)
 	}
 }
 

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
-	"unsafe"
 
 	"callboard/bridge/clientapi"
 	"callboard/subscribe/protocol"
@@ -18,7 +17,6 @@ import (
 type Dialect struct {
 	maxSubscriptions int       // in one hello
 	texts            sync.Pool // of *[]byte: what CBOR is made of
-	converted        atomic.Pointer[converted]
 }
 
 // New returns the dialect. A hello may have so many subscriptions.
@@ -28,7 +26,7 @@ func New(maxSubscriptions int) *Dialect { return &Dialect{maxSubscriptions: maxS
 // names none speaks JSON.
 func (d *Dialect) Choose(offered []string) (string, bool) {
 	for _, s := range offered {
-		if slices.Contains([]string{protocol.Subprotocol, protocol.SubprotocolCBOR}, s) {
+		if slices.Contains([]string{protocol.Subprotocol, protocol.SubprotocolCBOR, protocol.SubprotocolPacked}, s) {
 			return s, true
 		}
 	}
@@ -37,7 +35,7 @@ func (d *Dialect) Choose(offered []string) (string, bool) {
 
 // Attach begins to speak with a client, who says hello.
 func (d *Dialect) Attach(_ context.Context, c clientapi.Conn, subprotocol string) clientapi.Speaker {
-	return &client{dialect: d, conn: c, cbor: subprotocol == protocol.SubprotocolCBOR}
+	return &client{dialect: d, conn: c, cbor: subprotocol == protocol.SubprotocolCBOR, packed: subprotocol == protocol.SubprotocolPacked}
 }
 
 // client is one client that speaks it.
@@ -45,6 +43,7 @@ type client struct {
 	dialect *Dialect
 	conn    clientapi.Conn
 	cbor    bool
+	packed  bool
 	endings endings
 
 	wantsAnnouncements atomic.Bool
@@ -208,16 +207,24 @@ var behind = []byte("}")
 
 // Notify sends a notification: a head of its own and the reading's shared bytes.
 func (c *client) Notify(to clientapi.Messages, n *protocol.Notify) {
+	if c.packed {
+		if packed := pack(n); protocol.FitsPacked(&packed) {
+			to.End(protocol.AppendNotifyPacked(to.Begin(true), &packed))
+			return
+		}
+	}
 	switch {
 	case c.cbor:
+		converted := *n
+		converted.Reading = clientapi.ReadingForCBOR(n.Reading)
 		text, b := c.dialect.text(), to.Begin(true)
-		b, *text = protocol.AppendNotifyCBOR(b, n, *text)
+		b, *text = protocol.AppendNotifyCBOR(b, &converted, *text)
 		to.End(b)
 		c.dialect.keep(text)
 	case n.Reading == nil:
 		to.End(protocol.AppendNotify(to.Begin(false), n))
 	default:
-		to.EndWith(protocol.AppendNotifyHead(to.Begin(false), n), c.dialect.json(n.Reading), behind)
+		to.EndWith(protocol.AppendNotifyHead(to.Begin(false), n), clientapi.ReadingJSON(n.Reading), behind)
 	}
 }
 
@@ -265,19 +272,18 @@ func (d *Dialect) keep(text *[]byte) {
 	}
 }
 
-// json returns a reading in JSON. What is not, since a number is not finite, is
-// made so once for those who get it one after the other.
-func (d *Dialect) json(reading []byte) []byte {
-	if !protocol.IsCBOR(reading) {
-		return reading
+// pack packs the scan and the selected values of a notification, if they came as JSON:
+// from a broker of 0.8, or from one with a NATS store.
+func pack(n *protocol.Notify) protocol.Notify {
+	packed := *n
+	if n.Interface == "laser" || n.Interface == "ranger" {
+		packed.Reading = clientapi.ReadingPacked(n.Reading)
 	}
-	if c := d.converted.Load(); c != nil && unsafe.SliceData(c.from) == unsafe.SliceData(reading) {
-		return c.to
+	if slices.ContainsFunc(n.Subscriptions, func(m protocol.Matched) bool { return protocol.MayPack(m.Values) }) {
+		packed.Subscriptions = slices.Clone(n.Subscriptions)
+		for i, m := range n.Subscriptions {
+			packed.Subscriptions[i].Values = protocol.Pack(m.Values)
+		}
 	}
-	c := &converted{reading, protocol.JSON(reading)}
-	d.converted.Store(c)
-	return c.to
+	return packed
 }
-
-// converted is a reading in CBOR, and in JSON.
-type converted struct{ from, to []byte }

@@ -47,6 +47,9 @@ type lines struct {
 	params  map[string]float64
 	skipped map[string]int // lines by tag
 	err     error          // ends the reading
+
+	usesLoggerTime bool       // the last field of a trailer matters
+	previousEnding lineEnding // of the latest message
 }
 
 func newLines(r io.Reader, name string) *lines {
@@ -70,7 +73,7 @@ func (l *lines) next() (*Message, error) {
 			m, p = l.parse(bytes.TrimPrefix(text, byteOrderMark))
 		}
 		switch {
-		case errors.Is(l.err, io.ErrUnexpectedEOF), l.err == io.EOF && (p != nil || m != nil && !m.stamped):
+		case errors.Is(l.err, io.ErrUnexpectedEOF), l.err == io.EOF && (p != nil || l.mayBeCut(text, m)):
 			p = l.problem(len(text)+1, "the file is truncated here; the earlier data is intact")
 			p.Warning, p.Ends, l.err = true, true, io.EOF
 			return nil, p
@@ -79,6 +82,7 @@ func (l *lines) next() (*Message, error) {
 			return nil, p
 		case m != nil:
 			m.Line, m.Offset = l.number, start
+			l.previousEnding = l.endingOf(m)
 			return m, nil
 		}
 	}

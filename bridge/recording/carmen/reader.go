@@ -21,6 +21,8 @@ const (
 	astray  = 0.5    // m and rad; odometry this far from a scan's pose is not merely late
 	maxLag  = 10.0   // s that odometry may be older than the previous line
 	maxLead = 3600.0 // s that it may be newer, and the largest plausible step between scans
+
+	maxDisorder = 2.0 // s between neighbouring lines on one clock
 )
 
 // Reader returns the messages of a log.
@@ -50,7 +52,9 @@ type entry struct {
 
 // NewReader reads a log from its beginning. The name appears in problems.
 func NewReader(r io.Reader, name string, l *Layout) *Reader {
-	return &Reader{layout: l, mount: l.Mount(l.primary), in: newLines(r, name), time: l.start}
+	in := newLines(r, name)
+	in.usesLoggerTime = l.loggerTime
+	return &Reader{layout: l, mount: l.Mount(l.primary), in: in, time: l.start}
 }
 
 // Skipped counts the lines of unsupported types so far, by tag.
@@ -103,16 +107,42 @@ func (r *Reader) timeScan(m *Message) {
 	case wrapped(t):
 		r.warn(m, "the scan's timestamp has wrapped around to 2^32 s; the previous time is used. To override it, correct the timestamp")
 	case math.Abs(t-r.time) <= maxLead:
-		r.time = t
+		r.stepTo(t)
 	case r.resumes():
 		r.warn(m, "the scan's timestamp is more than an hour from those around it; the previous time is used. To override it, correct the timestamp")
 	default:
 		r.warn(m, "the time jumps by more than an hour, which affects durations. If these are separate runs, split the log at this line")
-		r.time = t
+		r.stepTo(t)
 	}
 	if m.Time = r.time; first {
 		r.scans++
 	}
+}
+
+// stepTo sets the time by a scan. If the scans have left the odometry's clock, odometry follows them.
+func (r *Reader) stepTo(t float64) {
+	if r.scans > 0 && r.isFarBack(t) {
+		r.moved = min(r.moved, t)
+	}
+	r.time = t
+}
+
+// isFarBack reports whether a time is too early for a line that is merely out of order.
+func (r *Reader) isFarBack(t float64) bool {
+	return t < r.time-maxDisorder && (t <= r.time/2 || t <= r.layout.start+maxDisorder)
+}
+
+// scansStepBackTo reports whether the next scan confirms that the clock has run back to t.
+func (r *Reader) scansStepBackTo(t float64) bool {
+	if !r.isFarBack(t) {
+		return false
+	}
+	i := slices.IndexFunc(r.queue, func(e entry) bool { return e.err == nil && e.Scan != nil })
+	if i < 0 {
+		return false
+	}
+	scanned := r.layout.timestamp(r.queue[i].Message)
+	return r.isFarBack(scanned) && math.Abs(scanned-t) <= maxDisorder
 }
 
 // resumes reports whether a scan soon after queue[0] continues from the previous time.
@@ -131,6 +161,8 @@ func (r *Reader) timeOdometry(m *Message) {
 	t := r.layout.timestamp(m)
 	switch {
 	case r.layout.Untimed, wrapped(t):
+	case r.scansStepBackTo(t):
+		r.stepTo(t)
 	case len(r.layout.Lasers) > 0 && (math.Abs(t-r.time) > maxLead || r.scans > 0 && (t < r.time-maxLag || t == 0 && r.time > 0)):
 	default:
 		r.time = t

@@ -36,7 +36,11 @@ func (r *Robot) admits(d *player.Device, stamp float64) bool {
 	c := &r.cutoff
 	isBeyond := stamp > r.searched.last
 	isNear := stamp <= r.searched.last+overrun
+	wasFollowed := c.stamps[d.Addr] != nil
 	isFollowed, isReset := c.takeStamp(d.Addr, stamp, isNear)
+	if isBeyond && !c.isPassed && wasFollowed && !r.query.config.Explains && r.hasNoReadings(d) {
+		return false // nothing relates its clock to the robot's
+	}
 	if c.isPassed && !isBeyond && (isReset || len(c.deferred) > 0) {
 		r.reenterRange()
 	} else if !c.isPassed && isFollowed {
@@ -53,6 +57,12 @@ func (r *Robot) admits(d *player.Device, stamp float64) bool {
 		return isNear && r.run.offline == nil // a tick has no stamp by which it could be hidden
 	}
 	return !isBeyond
+}
+
+// hasNoReadings reports whether none of a device's messages in the session gave a reading.
+func (r *Robot) hasNoReadings(d *player.Device) bool {
+	in := r.session.Inputs().Find(d.Addr.String())
+	return in != nil && in.Stamps() == input.Stamps{}
 }
 
 // takeStamp follows a device's clock, unless that has always been far after the range.

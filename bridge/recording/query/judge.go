@@ -8,6 +8,11 @@ import (
 // Monitor returns the present states of Config.Rules on the robot.
 func (r *Robot) Monitor() *judge.Monitor { return r.judged.Monitor() }
 
+// HasCoverage reports whether a Verdict has a coverage, which depends on the length of the run.
+func (q *Query) HasCoverage() bool {
+	return len(q.config.Rules)+len(q.config.Measures) > 0 || q.config.Coverage
+}
+
 // RuleWarnings lists the likely mistakes in Config.Rules.
 func (q *Query) RuleWarnings() []string { return q.criteria.Warnings() }
 

@@ -90,6 +90,7 @@ type deviceSpan struct {
 	from, to  float64
 	offset    float64 // s that put its times on the robot's clock
 	blind     float64 // s, taken from the robot's span
+	staleLead float64 // s by which a stale reading dates its start before that of the robot's span
 	values    map[string]Range
 	isFinal   bool // the device has left the searched range
 }
@@ -149,6 +150,10 @@ func (r *Robot) followLaggingDevices(a *view.Arrival) {
 		union.endDeviceSpans(r.epoch, false, func(d *deviceSpan) bool {
 			return !d.isFinal && !slices.Contains(trueDevices, d.verdictID)
 		})
+		if s := &r.held[condition]; s.blindAfterEnd > 0 {
+			union.addBlindAfter(s.epoch, s.robotEnd, s.blindAfterEnd)
+			s.blindAfterEnd = 0
+		}
 		if union.newValues != nil { // no device's span took them
 			r.held[condition].values = mergeRanges(r.held[condition].values, union.newValues)
 			union.newValues = nil
@@ -159,8 +164,26 @@ func (r *Robot) followLaggingDevices(a *view.Arrival) {
 // unitesOnlyDevices reports whether a condition's episodes leave out the robot's span if it has several
 // devices. They need that span for the wait of `for`, and for the tests at readings of other kinds.
 func unitesOnlyDevices(sub *subscribe.Subscription) bool {
+	return sub.Spec.For <= 0 && readsOneKind(sub)
+}
+
+func readsOneKind(sub *subscribe.Subscription) bool {
 	kinds := sub.Kinds()
-	return sub.Spec.For <= 0 && kinds&(kinds-1) == 0
+	return kinds&(kinds-1) == 0
+}
+
+// endsAtStamp reports whether a device's reading ends a span with `for` at its stamp, even if it is late.
+// The spans of the other devices cover the time until its arrival, unless the condition reads other kinds too.
+func (r *Robot) endsAtStamp(condition int, ending *player.Device) bool {
+	s := &r.held[condition]
+	sub := r.query.subs[condition]
+	if s.isBorrowed {
+		return true
+	}
+	if sub.Spec.For <= 0 || !readsOneKind(sub) || s.device.Addr == ending.Addr {
+		return false
+	}
+	return r.unions[condition].openIndex(ending.Addr) >= 0
 }
 
 // isSpanReplaced reports whether the open spans of single devices stand for the robot's.
@@ -301,7 +324,10 @@ func (s *span) noteVerdict(a *view.Arrival, isTrue bool) {
 func (r *Robot) extendDeviceSpan(condition int, a *view.Arrival, offset float64, trueDevices []string) {
 	union := &r.unions[condition]
 	time := a.Steady()
-	i := slices.IndexFunc(union.open, func(d deviceSpan) bool { return d.device == a.Device.Addr })
+	wait := r.query.subs[condition].Spec.For
+	trueSince, isTrue := union.trueSince[a.Device.Addr]
+	hasWaited := isTrue && time >= trueSince+wait-microsecond
+	i := union.openIndex(a.Device.Addr)
 	if i < 0 {
 		if len(trueDevices) == 0 || r.hides(a.Time) {
 			return
@@ -310,8 +336,6 @@ func (r *Robot) extendDeviceSpan(condition int, a *view.Arrival, offset float64,
 		if !slices.Contains(trueDevices, id) {
 			return
 		}
-		wait := r.query.subs[condition].Spec.For
-		hasWaited := time >= union.trueSince[a.Device.Addr]+wait-microsecond
 		if s := &r.held[condition]; wait > 0 && !hasWaited { // then only the robot's wait has passed
 			time = max(time, s.from+r.clockOffset(s.device)-offset)
 		}
@@ -319,9 +343,22 @@ func (r *Robot) extendDeviceSpan(condition int, a *view.Arrival, offset float64,
 		union.open = append(union.open, deviceSpan{device: a.Device.Addr, verdictID: id, from: time, to: time})
 	}
 	d := &union.open[i]
+	if hasWaited && time <= d.from { // if the device lags, its own wait ends at an earlier stamp than the robot's
+		d.from = time
+		d.to = time
+		d.staleLead = r.staleLead(&r.held[condition], a.Device, time+offset)
+	}
 	d.offset = offset
 	d.isFinal = d.isFinal || r.hides(a.Time)
 	d.to = max(d.to, min(time, r.searched.to))
 	d.values = mergeRanges(d.values, union.newValues)
 	union.newValues = nil
+}
+
+// staleLead returns the seconds by which a stale reading precedes the robot's span, whose blind time
+// leaves them out. The reading's time is in s on the robot's clock.
+func (r *Robot) staleLead(s *span, d *player.Device, time float64) float64 {
+	delay, _ := r.staleBy(d)
+	lead := s.from + r.clockOffset(s.device) - time
+	return max(0, min(delay, lead))
 }

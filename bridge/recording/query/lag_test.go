@@ -75,3 +75,48 @@ func TestEpisodesOfLaggingScannersAreUnited(t *testing.T) {
 		})
 	}
 }
+
+func TestLateScanEndsEpisodeAtItsStampAfterAWait(t *testing.T) {
+	type interval struct{ from, to float64 } // s, the stamps at which a scanner is near
+	for name, c := range map[string]struct {
+		wait             float64 // s
+		lag              int     // steps; 10 are over input.MaxLag
+		leading, lagging interval
+		want             []string
+	}{
+		"only the late one": {wait: 0.2, lag: 10, lagging: interval{12, 14},
+			want: []string{"12.25-14, blind 1.75"}},
+		"it begins first": {wait: 0.25, lag: 24, leading: interval{18.25, 22}, lagging: interval{16.25, 18.75},
+			want: []string{"16.5-22, blind 5.50"}},
+		"it begins first and arrives last": {wait: 0.25, lag: 24, leading: interval{18.25, 21.25}, lagging: interval{16.25, 18.75},
+			want: []string{"16.5-21.25, blind 4.75"}},
+		"it lasts longer": {wait: 0.25, lag: 10, leading: interval{16.5, 18.25}, lagging: interval{16.25, 18.75},
+			want: []string{"16.5-18.75, blind 2.25"}},
+		"apart": {wait: 0.25, lag: 10, leading: interval{17.5, 18}, lagging: interval{16.25, 17.25},
+			want: []string{"16.5-17.25, blind 0.75", "17.75-18, blind 0.25"}},
+		"not stale": {wait: 0.25, lag: 3, leading: interval{16.375, 18.25}, lagging: interval{16.25, 18.75},
+			want: []string{"16.5-18.75, blind 0.00"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			near := nearScan
+			near.For = c.wait
+			scanners := newScanners(2)
+			var got []string
+			r := startRobot(t, near, scanners, query.Sink{Episode: func(e query.Episode) {
+				got = append(got, fmt.Sprintf("%g-%g, blind %.2f", e.Start, e.End, e.Blind))
+			}})
+			scan := func(d *player.Device, step int, nearAt interval) {
+				time := 10 + scanPeriod*float64(step)
+				r.Arrive(scanAt(d, time, nearAt.from <= time && time < nearAt.to))
+			}
+			for step := range 130 {
+				scan(scanners[0], step, c.leading)
+				scan(scanners[1], step-min(step/2, c.lag), c.lagging) // a lag from the start would be another clock
+			}
+			r.End()
+			if diff := cmp.Diff(c.want, got); diff != "" {
+				t.Errorf("episodes (-want +got):\n%s", diff)
+			}
+		})
+	}
+}

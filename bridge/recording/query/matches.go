@@ -46,7 +46,7 @@ func (r *Robot) found(m *subscribe.Matched, matches []subscribe.Match) {
 	if r.sink.Notify == nil || len(r.matched) == 0 {
 		return
 	}
-	r.notify = protocol.Notify{Op: protocol.OpNotify, Robot: r.name, Interface: m.Interface, Index: m.Index, Time: m.Time, Subscriptions: r.matched}
+	r.notify = protocol.Notify{Op: protocol.OpNotify, Robot: r.name, Interface: m.Interface, Index: m.Index, Time: m.Time, Trial: m.Trial, Subscriptions: r.matched}
 	if whole {
 		r.notify.Reading = protocol.JSON(m.Reading)
 	}

@@ -21,6 +21,9 @@ type Sink struct {
 	// Notify takes a notification; source and sequence numbers are left to the
 	// caller, who orders those of several robots.
 	Notify func(*protocol.Notify)
+	// WantsReading returns false to omit the reading of the notifications with a timestamp in s,
+	// which saves encoding it. nil: Config.Bare alone decides.
+	WantsReading func(time float64) bool
 	// Span takes a stretch of time in which a condition (its index) held, once
 	// that has ended: from the reading that made it true to the one that made it
 	// false, or to the robot's last. With several devices of a kind, the stretches
@@ -172,6 +175,7 @@ func has(devices []*player.Device, d *player.Device) bool {
 
 func (r *Robot) config(world string) subscribe.SessionConfig {
 	c := subscribe.SessionConfig{Robot: r.name, World: world, Emit: r.emit, Failed: r.sink.Failed, Reset: r.reset, Bare: r.query.config.Bare || r.sink.Notify == nil}
+	c.WantsReading = r.sink.WantsReading
 	if r.sink.Histories != nil {
 		r.sink.Histories(func(text string) condition.History { return r.session.History(asked, text) })
 	}

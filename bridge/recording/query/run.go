@@ -78,6 +78,17 @@ func (r *Robot) SetTrial(trial int) {
 // SetAbsence precedes Query.Verdict, and gives the time that the robot's world lacks of the run.
 func (r *Robot) SetAbsence(a judge.Absence) { judge.SetAbsence(r.judged, a) }
 
+// SetMissingEnd precedes Query.Verdict, and gives the seconds of the range that follow the end of the robot's world.
+func (r *Robot) SetMissingEnd(seconds float64) { judge.SetMissingEnd(r.judged, seconds) }
+
+// NoteMissing precedes Query.Verdict, and gives the seconds at the ends of the range in which a place of the robot has no readings.
+func (r *Robot) NoteMissing(at judge.Place, seconds float64) {
+	judge.NoteMissing(r.judged, at, seconds)
+}
+
+// JudgedTime returns how far the judge has followed the robot. It reports false before the first reading.
+func (r *Robot) JudgedTime() (judge.Time, bool) { return judge.TimeOf(r.judged) }
+
 // Wait lets the time pass without a reading, up to an arrival time in s. A simulation calls it
 // after each step, so that rules notice a robot that sends nothing.
 func (r *Robot) Wait(arrival float64) { r.core.Advance(arrival) }

@@ -27,6 +27,9 @@ type span struct {
 	ended    bool    // the next must not begin before floor
 	floor    float64 // s, on the robot's clock
 
+	robotEnd      float64 // s, on the robot's clock
+	blindAfterEnd float64 // s that staleEnd took off its blind time, until the spans of single devices take them
+
 	isBorrowed bool // it began at a reading that only ended the wait of another device
 	isFinal    bool // the condition has changed after the range, so late readings cannot change it within
 }
@@ -97,8 +100,9 @@ func (r *Robot) changed(condition int, m *subscribe.Matched, holds bool) {
 	offset := r.session.Offset(m.Device.Addr)
 	if !holds {
 		if s.open {
-			s.staleEnd = r.staleEnd(s, m.Device)
-			if r.isSpanReplaced(condition) { // a late reading ends a device's span at its stamp
+			endsAtStamp := r.endsAtStamp(condition, m.Device)
+			s.staleEnd = r.staleEnd(s, m.Device, endsAtStamp)
+			if r.isSpanReplaced(condition) || endsAtStamp { // a late reading ends a device's span at its stamp
 				offset = r.clockOffset(m.Device)
 			}
 			r.close(condition, time+(offset-r.session.Offset(s.device.Addr)), false)
@@ -137,8 +141,11 @@ func inputName(d *player.Device) string {
 }
 
 // staleEnd returns the seconds by which stale readings date the end of a span before the present.
-func (r *Robot) staleEnd(s *span, ending *player.Device) float64 {
+func (r *Robot) staleEnd(s *span, ending *player.Device, endsAtStamp bool) float64 {
 	delay, added := r.staleBy(ending)
+	if endsAtStamp {
+		added = 0
+	}
 	_, subtracted := r.staleBy(s.device)
 	return max(0, delay-added+subtracted)
 }
@@ -179,12 +186,16 @@ func (r *Robot) close(condition int, to float64, ongoing bool) {
 		union.extendOpenSpans(end+r.session.Offset(s.device.Addr), r.searched.to, e.Blind)
 		return
 	}
-	e.Blind = min(e.Blind, e.Duration())
 	closed := part{Episode: e, epoch: s.epoch, offset: r.clockOffset(s.device)}
 	if r.mergesSpans && !ticks {
 		union.parts = append(union.parts, closed)
+		if !s.cut {
+			s.robotEnd = closed.robotEnd()
+			s.blindAfterEnd = r.blindTime(condition) - e.Blind
+		}
 		return
 	}
+	e.Blind = min(e.Blind, e.Duration())
 	union.remember(&closed)
 	r.report(condition, e)
 }

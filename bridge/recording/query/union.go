@@ -47,7 +47,8 @@ func (u *union) endDeviceSpans(epoch int, ongoing bool, hasEnded func(*deviceSpa
 		if !hasEnded(&d) {
 			return false
 		}
-		episode := Episode{Start: d.from, End: d.to, Ongoing: ongoing || d.isFinal, Values: d.values, Blind: d.blind}
+		episode := Episode{Start: d.from, End: d.to, Ongoing: ongoing || d.isFinal, Values: d.values}
+		episode.Blind = d.blind + min(d.staleLead, episode.Duration())
 		u.parts = append(u.parts, part{Episode: episode, epoch: epoch, offset: d.offset})
 		return true
 	})
@@ -74,6 +75,21 @@ func (u *union) extendOpenSpans(to, limit, blind float64) {
 		d.to = max(d.to, min(to-d.offset, limit))
 	}
 	u.open[0].blind += blind
+}
+
+// addBlindAfter passes blind time that follows the end of the robot's span to the parts that last longer.
+// Both are in s, the end on the robot's clock.
+func (u *union) addBlindAfter(epoch int, end, blind float64) {
+	for i := range u.parts {
+		if p := &u.parts[i]; p.epoch == epoch && p.robotEnd() > end {
+			p.Blind += min(blind, p.robotEnd()-max(p.robotStart(), end))
+		}
+	}
+}
+
+// openIndex returns the index of a device's open span, or -1.
+func (u *union) openIndex(device player.Addr) int {
+	return slices.IndexFunc(u.open, func(d deviceSpan) bool { return d.device == device })
 }
 
 // takeEpisodes joins the parts that overlap or touch, and returns in order those that can no longer grow.

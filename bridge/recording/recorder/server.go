@@ -109,7 +109,9 @@ func matches(patterns []string, a player.Addr) bool {
 func key(a player.Addr) player.Addr { return player.Addr{Interf: a.Interf, Index: a.Index} }
 
 func (o *source) put(rec recording.Record) {
-	rec.World, rec.Player, rec.Logged = o.world, o.server.Address, now()
+	rec.World = o.world
+	rec.Player = o.server.Address
+	rec.Logged = now()
 	o.recorder.Put(&rec)
 }
 

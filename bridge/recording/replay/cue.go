@@ -1,6 +1,9 @@
 package replay
 
-import "fmt"
+import (
+	"errors"
+	"fmt"
+)
 
 const (
 	// cueLead is how many seconds before a cue are sent at once, so that devices
@@ -16,13 +19,29 @@ const (
 // Cue pauses the replay at a timestamp of the recording, in seconds.
 // Clients receive the readings up to and including that time. It may be called before Run.
 func (r *Replay) Cue(timestamp float64) error {
-	timestamp = r.onTimeline(timestamp)
+	return r.CueAt(Point{Set: true, Absolute: true, Seconds: timestamp})
+}
+
+// CueAt is Cue for a timestamp or an offset. Of several trials with the timestamp, it takes the first that is played.
+func (r *Replay) CueAt(p Point) error {
 	from, to := max(r.first, r.cfg.From.at(r.first, r.first)), r.first+r.length
-	if !(timestamp >= from-before && timestamp <= to+before) {
+	timestamp := p.at(r.first, r.first)
+	isFound := true
+	if p.Absolute {
+		timestamp, isFound = r.onTimeline(timestamp, from)
+	}
+	isPlayed := timestamp >= from-before && timestamp <= to+before
+	switch {
+	case r.hasTrials() && p.Absolute && !(isFound && isPlayed):
+		return errors.New("no trial has that timestamp in the replayed part")
+	case r.hasTrials() && !isPlayed:
+		return fmt.Errorf("expected an offset from +%.3f to +%.3f", from-r.first, to-r.first)
+	case !isPlayed:
 		return fmt.Errorf("expected a reading time from %.3f to %.3f", from, to)
 	}
 	r.change(func() {
-		r.playing, r.state.cued = false, true
+		r.playing = false
+		r.state.lead = cueLead
 		r.state.rewind, r.state.ended = true, false
 		r.at = min(max(timestamp, from), to) - r.first
 		r.state.seek = r.at
@@ -30,14 +49,13 @@ func (r *Replay) Cue(timestamp float64) error {
 	return nil
 }
 
-// First returns the lowest timestamp, in s.
+// First returns the timestamp at which the time line begins, in s.
 func (r *Replay) First() float64 { return r.first }
 
-// soughtLine returns the place on the time line that a pass starts at. A cue is
-// a timestamp, and the first message may not have the lowest one.
+// isCued reports whether the feed starts at a place that Seek or Cue has set.
+func (f *feed) isCued() bool { return f.lead > 0 }
+
+// soughtLine returns that place on the time line. The first message may not have the lowest timestamp.
 func (f *feed) soughtLine() float64 {
-	if f.cued {
-		return max(f.first, f.replay.first+f.seek)
-	}
-	return f.first + f.seek
+	return max(f.first, f.replay.first+f.seek)
 }

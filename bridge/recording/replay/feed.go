@@ -48,7 +48,7 @@ type feed struct {
 	replay  *Replay
 	sources []*source
 	seek    float64 // s since the beginning, where to begin; 0: at the beginning
-	cued    bool    // seek was set by Cue
+	lead    float64 // see state
 	first   float64 // s, where the time line begins; set before the first message is handed over
 	out     chan *batch
 	back    chan *batch // to be filled again
@@ -72,6 +72,7 @@ type source struct {
 	isBag  bool
 	reader *recording.Reader
 	clocks clocks
+	trials *trialClocks      // replaces clocks if they restart
 	record *recording.Record // the next; nil: it has ended
 	line   float64           // where it stands on the time line
 	faults uint64            // places that gave no message
@@ -81,8 +82,8 @@ type source struct {
 // counted.
 const toldFaults = 10
 
-func newFeed(ctx context.Context, r *Replay, seek float64, cued bool, resumed resumption) (*feed, error) {
-	f := &feed{replay: r, seek: seek, cued: cued, recorded: map[*device]recorded{}, out: make(chan *batch, batches), back: make(chan *batch, batches), done: make(chan struct{})}
+func newFeed(ctx context.Context, r *Replay, seek, lead float64, resumed resumption) (*feed, error) {
+	f := &feed{replay: r, seek: seek, lead: lead, recorded: map[*device]recorded{}, out: make(chan *batch, batches), back: make(chan *batch, batches), done: make(chan struct{})}
 	f.numbers = map[*device]uint64{}
 	f.resumed = resumed
 	f.outages = newOutages()
@@ -101,6 +102,9 @@ func newFeed(ctx context.Context, r *Replay, seek float64, cued bool, resumed re
 			return nil, err
 		}
 		f.sources = append(f.sources, &source{index: i, name: s.File.Name(), isBag: s.File.Format() == recording.Bag, reader: reader, line: math.Inf(-1), clocks: clocks{gap: r.cfg.Gap.Seconds()}})
+		if s.trials != nil {
+			f.sources[i].trials = newTrialClocks(s.trials, r.cfg.Gap.Seconds())
+		}
 	}
 	for range batches {
 		f.back <- &batch{}
@@ -142,10 +146,8 @@ func (f *feed) fill(ctx context.Context) {
 			}
 			from = f.replay.cfg.From.at(f.first, math.Inf(-1))
 			to = f.replay.cfg.To.at(f.first, math.Inf(1))
-			if f.cued {
-				from = max(from, f.soughtLine()-cueLead)
-			} else if f.seek > 0 {
-				from = max(from, f.first+f.seek-before)
+			if f.isCued() {
+				from = max(from, f.soughtLine()-f.lead)
 			}
 		}
 		f.add(b, s, s.line >= from && s.line <= to)
@@ -203,10 +205,7 @@ func (f *feed) advance(ctx context.Context, s *source) {
 		switch {
 		case err == nil:
 			s.record = rec
-			if rec.Kind == recording.Data {
-				offset := f.replay.cfg.Sources[s.index].Survey.ClockOffsets[rec.Robot]
-				s.line = s.clocks.place(rec.Robot, s.clocks.robotTime(rec)-offset)
-			}
+			f.place(s, rec)
 			return
 		case errors.As(err, &problem):
 			s.fault(f.replay.log, problem)
@@ -216,6 +215,19 @@ func (f *feed) advance(ctx context.Context, s *source) {
 			}
 			return
 		}
+	}
+}
+
+// place moves a source along the time line to its next record.
+func (f *feed) place(s *source, rec *recording.Record) {
+	switch {
+	case s.trials != nil:
+		if in := s.trials.follow(rec); rec.Kind == recording.Data {
+			s.line = s.trials.place(in, rec)
+		}
+	case rec.Kind == recording.Data:
+		offset := f.replay.cfg.Sources[s.index].Survey.ClockOffsets[rec.Robot]
+		s.line = s.clocks.place(rec.Robot, s.clocks.robotTime(rec)-offset)
 	}
 }
 

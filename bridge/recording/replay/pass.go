@@ -43,10 +43,10 @@ type pass struct {
 
 func (r *Replay) newPass(ctx context.Context) (*pass, error) {
 	r.mu.Lock()
-	seek, cued := r.state.seek, r.state.cued
-	r.state.seek, r.state.rewind, r.state.cued = 0, false, false
+	seek, lead := r.state.seek, r.state.lead
+	r.state.seek, r.state.rewind, r.state.lead = 0, false, 0
 	r.mu.Unlock()
-	feed, err := newFeed(ctx, r, seek, cued, resumption{})
+	feed, err := newFeed(ctx, r, seek, lead, resumption{})
 	if err != nil {
 		return nil, err
 	}
@@ -69,7 +69,7 @@ func (p *pass) play() {
 		return
 	}
 	p.pacer.set(time.Now(), true, p.replay.speedNow())
-	if (p.seek > 0 || p.feed.cued) && some {
+	if p.feed.isCued() && some {
 		p.sought = p.feed.soughtLine()
 		p.pacer.start(time.Now(), p.sought)
 	}
@@ -86,7 +86,7 @@ func (p *pass) play() {
 		p.next += len(group)
 		some = p.fetch()
 	}
-	if p.feed.cued && p.line <= p.sought+cueRounding && !p.wait(p.sought+2*cueRounding) {
+	if p.feed.isCued() && p.line <= p.sought+cueRounding && !p.wait(p.sought+2*cueRounding) {
 		return // a cue at the last reading stays there until playback resumes
 	}
 	if !p.drain() {
@@ -168,7 +168,9 @@ func (p *pass) publish(group []event) {
 	p.line = group[len(group)-1].line
 	r := p.replay
 	r.mu.Lock()
-	r.at = max(p.line, p.sought) - p.feed.first
+	if !r.state.rewind { // otherwise, at is already the next place
+		r.at = max(p.line, p.sought) - r.first
+	}
 	r.played += uint64(len(group))
 	r.mu.Unlock()
 }

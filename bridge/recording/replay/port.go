@@ -169,7 +169,7 @@ func (a *arrangement) add(source int, robot recording.Robot) error {
 		a.robots[name] = known
 	}
 	for _, i := range known.sources {
-		if other := &a.replay.cfg.Sources[i]; overlap(other.Survey, src.Survey) {
+		if other := &a.replay.cfg.Sources[i]; overlap(other, src) {
 			return fmt.Errorf("robot %s is in %s and, at the same time, in %s; give one of them another name: NAME=%s",
 				name, other.File.Name(), src.File.Name(), src.File.Name())
 		}
@@ -197,7 +197,11 @@ func (a *arrangement) add(source int, robot recording.Robot) error {
 }
 
 // overlap reports whether two runs have a time in common.
-func overlap(a, b *recording.Survey) bool { return a.First < b.Last && b.First < a.Last }
+func overlap(a, b *Source) bool {
+	firstOfA, lastOfA := a.extent()
+	firstOfB, lastOfB := b.extent()
+	return firstOfA < lastOfB && firstOfB < lastOfA
+}
 
 // port returns the port that stands for the Player server of a robot's devices; a server
 // of another source or world is another one. The dialed port takes precedence, because
@@ -259,7 +263,7 @@ func (p *Port) add(at place, robot string, d *player.Device) error {
 func (p *Port) RobotDevices() map[string][]string { return p.of }
 
 // Clock returns the time of the log in s, for server.Config.Clock: that of the
-// newest message, and after the end one that goes on.
+// newest message, and after the end one that goes on, unless Config.PausesAtEnd is set.
 func (p *Port) Clock() float64 {
 	t := math.Float64frombits(p.time.Load())
 	if at := p.endedAt.Load(); at != nil {

@@ -26,6 +26,9 @@ type Config struct {
 	From, To Point
 	// Loop begins again at the end.
 	Loop bool
+	// PausesAtEnd stops the ports' clocks at the end, as a pause does. By default they run on,
+	// so brokers report the robots as silent.
+	PausesAtEnd bool
 	// Paused waits before the first message until Play is called or a client resumes
 	// playback. It does so again whenever all clients have left.
 	Paused bool
@@ -44,6 +47,8 @@ type Config struct {
 	Logger *slog.Logger
 }
 
+const defaultGap = time.Hour
+
 // Source is a recorded run.
 type Source struct {
 	File   *recording.File
@@ -54,6 +59,8 @@ type Source struct {
 	// SharesTopics offers each robot of a ROS bag the topics of the others too.
 	// Default, and in a very large fleet: only its own.
 	SharesTopics bool
+
+	trials *trialPart // see AlignTrials; nil: its clocks do not restart
 }
 
 // Point is a moment of a run: a time since its beginning, or, if Absolute, what
@@ -102,7 +109,7 @@ type Replay struct {
 	played uint64 // messages
 	at     float64
 	length float64
-	first  float64 // s, the lowest timestamp
+	first  float64 // s, the beginning of the time line
 }
 
 // state is what clients want of the replay, and what has come of it.
@@ -111,7 +118,7 @@ type state struct {
 	last    time.Time // when the newest was opened
 	rewind  bool      // asked for
 	seek    float64   // s since the beginning, where the next pass begins
-	cued    bool      // seek was set by Cue
+	lead    float64   // s before seek that are sent at once; 0: no place was sought
 	started bool      // since a device was opened: it plays, or has played
 	ended   bool      // it has played all
 
@@ -131,7 +138,7 @@ func New(cfg Config) (*Replay, error) {
 		cfg.Logger = slog.New(slog.DiscardHandler)
 	}
 	if cfg.Gap == 0 {
-		cfg.Gap = time.Hour
+		cfg.Gap = defaultGap
 	}
 	if cfg.Settle == 0 {
 		cfg.Settle = time.Second
@@ -142,11 +149,6 @@ func New(cfg Config) (*Replay, error) {
 	r.followers.pace = paceOf(r.playing, r.speed)
 	if err := r.arrange(); err != nil {
 		return nil, err
-	}
-	for _, bound := range []*Point{&r.cfg.From, &r.cfg.To} {
-		if bound.Absolute {
-			bound.Seconds = r.onTimeline(bound.Seconds)
-		}
 	}
 	if err := r.measure(); err != nil {
 		return nil, err
@@ -160,14 +162,18 @@ func (r *Replay) measure() error {
 	first, last := math.Inf(1), math.Inf(-1)
 	for _, s := range r.cfg.Sources {
 		if s.Survey.Messages > 0 {
-			first = min(first, s.Survey.First)
-			last = max(last, s.Survey.Last-s.Survey.Skew)
+			begins, ends := s.extent()
+			first = min(first, begins)
+			last = max(last, ends)
 		}
+	}
+	r.first = first
+	if err := r.placeBounds(); err != nil {
+		return err
 	}
 	if r.cfg.From.at(first, first) > last {
 		return fmt.Errorf("the part to replay begins past the end of the run, which takes %.3f s", last-first)
 	}
-	r.first = first
 	r.length = max(0, min(last, r.cfg.To.at(first, last))-first)
 	return nil
 }
@@ -195,7 +201,7 @@ func (r *Replay) Progress() Progress {
 	isWaiting := r.playing && r.awaitsConsumer()
 	return Progress{
 		AwaitsConsumer: isWaiting,
-		At:             seconds(r.at), Length: seconds(r.length), Speed: r.speed, Messages: r.played,
+		At:             seconds(max(r.at, r.earliest())), Length: seconds(r.length), Speed: r.speed, Messages: r.played,
 		Started: r.state.started, Playing: r.state.started && r.playing && !r.state.ended && !isWaiting, Ended: r.state.ended,
 	}
 }
@@ -216,14 +222,29 @@ func (r *Replay) SetSpeed(speed float64) error {
 	return nil
 }
 
-// Seek goes to a time since the beginning of the run. What came just before is sent
-// at once, also while it is paused, so that clients see how things stood there.
+// Seek goes to a time since the beginning of the run. The readings of that time and just
+// before it are sent at once, also while it is paused,
+// so that clients see how things stood there.
 func (r *Replay) Seek(at time.Duration) {
 	r.change(func() {
 		r.state.rewind, r.state.ended = true, false
-		r.state.seek = max(0, min(at.Seconds(), r.length))
+		r.state.seek = max(r.earliest(), min(at.Seconds(), r.length))
+		r.state.lead = before
 		r.at = r.state.seek
 	})
+}
+
+// Bounds returns Config.From and Config.To in s on the timeline. One that is not set is infinite.
+func (r *Replay) Bounds() (from, to float64) {
+	return r.cfg.From.at(r.first, math.Inf(-1)), r.cfg.To.at(r.first, math.Inf(1))
+}
+
+// earliest returns where the replayed part starts, in s since the beginning of the run.
+func (r *Replay) earliest() float64 {
+	if !r.cfg.From.Set {
+		return 0
+	}
+	return max(0, r.cfg.From.at(r.first, r.first)-r.first)
 }
 
 func seconds(s float64) time.Duration { return time.Duration(s * float64(time.Second)) }

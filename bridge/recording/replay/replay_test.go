@@ -273,7 +273,7 @@ func TestSeek(t *testing.T) {
 		g.replay.Play(false)
 		g.replay.Seek(5 * time.Second)
 		passes(time.Hour)
-		r.expect(100, 100.25, 104.5, 104.75)
+		r.expect(100, 100.25, 104.5, 104.75, 105)
 		if at := g.replay.Progress(); at.At != 5*time.Second || at.Playing || at.Ended {
 			t.Errorf("paused at the place that was sought it is %+v", at)
 		}

@@ -109,7 +109,7 @@ func (p *pass) changeFeed() bool {
 	if !needed || p.ctx.Err() != nil {
 		return false
 	}
-	next, err := newFeed(p.ctx, r, p.feed.seek, p.feed.cued, resumption{sent: maps.Clone(p.sent), line: p.line})
+	next, err := newFeed(p.ctx, r, p.feed.seek, p.feed.lead, resumption{sent: maps.Clone(p.sent), line: p.line})
 	if err != nil {
 		r.log.Error("a topic cannot be read; the replay restarts", slog.Any("error", err))
 		return false

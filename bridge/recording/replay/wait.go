@@ -28,11 +28,13 @@ func (p *pass) begin() bool {
 	for p.ctx.Err() == nil {
 		r.mu.Lock()
 		now := time.Now()
-		due, opened := r.due(p.feed.cued)
+		due, opened := r.due(p.feed.isCued())
 		start := opened && !now.Before(due)
 		if start {
 			r.state.started, r.state.ended = true, false
-			r.at = p.seek
+			if !r.state.rewind {
+				r.at = p.seek
+			}
 		}
 		r.mu.Unlock()
 		switch {
@@ -112,14 +114,11 @@ func (p *pass) wait(line float64) bool {
 		// A pause within a moment would have a broker test its readings without the rest.
 		playing = playing || speed == 0 && line == p.line
 		p.replay.announce(paceOf(playing, speed))
-		if p.feed.cued && line <= p.sought+cueRounding {
+		if p.feed.isCued() && line <= p.sought+cueRounding {
 			if p.room() {
 				return true
 			}
 			continue
-		}
-		if line < p.sought {
-			return true
 		}
 		if begin {
 			p.passGap(now, line)
@@ -244,9 +243,11 @@ func (p *pass) held(port *Port, clients []string) {
 // begin anew, or ctx ends.
 func (p *pass) rest() {
 	r := p.replay
-	now := time.Now()
-	for _, port := range r.ports {
-		port.endedAt.Store(&now)
+	if !r.cfg.PausesAtEnd {
+		now := time.Now()
+		for _, port := range r.ports {
+			port.endedAt.Store(&now)
+		}
 	}
 	r.mu.Lock()
 	r.state.ended, r.playing = true, false

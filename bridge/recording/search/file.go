@@ -95,7 +95,7 @@ func (s *Search) choose(i player.Interface) recording.Choice {
 	switch needed := s.config.Query.Choose(i); {
 	case needed == query.Whole || s.config.Tap != nil:
 		return recording.Whole
-	case needed == query.Time:
+	case needed == query.Time || s.trials != nil:
 		return recording.HeaderOnly
 	}
 	return recording.Nothing

@@ -10,19 +10,33 @@ import (
 // interleaving follows the order of the worlds' messages, unless they have arrival times.
 type interleaving struct {
 	recording.Interleaving
-	hasArrivals bool
+	lastArrival float64 // s; 0 if no message has one
+	ends        map[*recording.WorldProgress]*worldEnd
 }
 
 func (v *interleaving) take(r *record) {
 	switch {
 	case r.kind == up:
 		r.robot.progress = v.BeginSession(r.up.world)
+		r.robot.worldEnd = v.endOf(r.robot.progress.World)
 	case r.kind != data && r.kind != pass:
-	case r.arrival != 0:
-		v.hasArrivals = true
 	case r.robot.progress.World != nil:
-		v.Advance(r.robot.progress, r.device.Addr, r.time)
+		r.robot.worldEnd.take(r.time, r.arrival)
+		v.lastArrival = max(v.lastArrival, r.arrival)
+		if r.arrival == 0 {
+			v.Advance(r.robot.progress, r.device.Addr, r.time)
+		}
 	}
+}
+
+func (v *interleaving) endOf(world *recording.WorldProgress) *worldEnd {
+	if v.ends == nil {
+		v.ends = map[*recording.WorldProgress]*worldEnd{}
+	}
+	if v.ends[world] == nil {
+		v.ends[world] = &worldEnd{}
+	}
+	return v.ends[world]
 }
 
 // setAbsences gives the judge the time that each world lacks, where the searched arrival times cannot.
@@ -32,6 +46,7 @@ func (s *Search) setAbsences() {
 			if absence, isKnown := s.absenceOf(world); isKnown {
 				r.SetAbsence(absence)
 			}
+			r.SetMissingEnd(s.missingEndInRange(world))
 		}
 	}
 }
@@ -59,18 +74,12 @@ func (s *Search) absenceOf(world *recording.WorldProgress) (judge.Absence, bool)
 // searchedAbsence returns the time that a world lacks by the order of the searched messages.
 func (s *Search) searchedAbsence(world *recording.WorldProgress) (judge.Absence, bool) {
 	hasDuration := world.Last > world.First
-	if len(s.worlds.Worlds) < 2 || s.worlds.hasArrivals || !hasDuration {
+	if len(s.worlds.Worlds) < 2 || s.worlds.lastArrival != 0 || !hasDuration {
 		return judge.Absence{}, false
-	}
-	recordings := 0
-	for _, f := range s.files {
-		if f.previous == nil {
-			recordings++
-		}
 	}
 	present := world.Last - world.First
 	speed := world.Elapsed / present
 	from, to := s.config.Query.Range(world.Name)
 	isWhole := math.IsInf(from, -1) && math.IsInf(to, 1)
-	return judge.Absence{Seconds: (s.worlds.Elapsed - present) * speed, IsUpperBound: !isWhole || recordings > 1}, true
+	return judge.Absence{Seconds: (s.worlds.Elapsed - present) * speed, IsUpperBound: !isWhole || s.recordings() > 1}, true
 }

@@ -38,6 +38,7 @@ func (s *Search) test(ctx context.Context, lane int) {
 				if r := &b.records[i]; r.robot.lane == lane {
 					f.record = i
 					r.test()
+					r.robot.readings.follow(r)
 				}
 			}
 			b.tested <- struct{}{} // there is room for all

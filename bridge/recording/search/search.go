@@ -47,6 +47,9 @@ type Config struct {
 	// Tap returns what else takes a robot's records, or nil. It is called once a robot, after
 	// Sink. With it, all payloads are read. nil: nothing does.
 	Tap func(robot string) Tap
+	// EndsAt is called with each message, in order, from one goroutine. If it returns true, the
+	// search ends as if the files ended there. nil: they are read to their ends.
+	EndsAt func(robot string, device player.Addr, time float64) bool
 	// Problem takes the faults of a file, in order. nil: they are counted only.
 	Problem func(*problem.Problem)
 	// OnlyQuery says that no Sink observes readings, so the transforms of a ROS bag
@@ -106,6 +109,7 @@ type Search struct {
 	order  []*robot    // as they came
 	unread bool        // a record was unreadable
 	worlds interleaving
+	trials worldTrials // nil if the query has no coverage
 	losses map[int]*trialLosses
 
 	mu       sync.Mutex
@@ -123,6 +127,9 @@ func New(c Config) (*Search, error) {
 	s := &Search{config: c, robots: map[string]*robot{}, run: c.Query.NewRun(), at: make([]*findings, c.Processors)}
 	s.result.topics = NamedTopics(c.Query)
 	s.result.damage = &measuredDamage{}
+	if c.Query.HasCoverage() {
+		s.trials = worldTrials{}
+	}
 	s.losses = map[int]*trialLosses{}
 	for _, source := range c.Sources {
 		s.files = append(s.files, &file{source: source, run: source.File})
@@ -181,6 +188,9 @@ func (s *Search) Run(ctx context.Context) (*Result, error) {
 		if failed := readers.Wait(); err == nil || errors.Is(err, context.Canceled) {
 			err = cmp.Or(failed, err)
 		}
+		if errors.Is(err, errEndedEarly) {
+			err = nil
+		}
 		close(s.work)
 		close(s.done)
 		for _, lane := range s.lanes {
@@ -204,6 +214,7 @@ func (s *Search) Run(ctx context.Context) (*Result, error) {
 func (s *Search) finish() *Result {
 	var robots []*query.Robot
 	s.setAbsences()
+	s.setUnreadEnds()
 	for _, r := range s.order {
 		s.result.Robots, robots = append(s.result.Robots, r.Tally()), append(robots, r.Robot)
 	}
@@ -222,9 +233,15 @@ func (s *Search) finish() *Result {
 // robot is a robot, and who tests it.
 type robot struct {
 	*query.Robot
+	name     string
 	lane     int
 	tap      Tap                       // nil: none
 	progress recording.SessionProgress // belongs to the goroutine of sequence
+	worldEnd *worldEnd                 // likewise
+
+	worldTrial    *worldTrial               // likewise
+	trialProgress recording.SessionProgress // likewise
+	readings      readings
 }
 
 // robot returns a robot by name.
@@ -233,7 +250,7 @@ func (s *Search) robot(name string) *robot {
 	if r != nil {
 		return r
 	}
-	r = &robot{lane: len(s.order) % len(s.lanes)}
+	r = &robot{name: name, lane: len(s.order) % len(s.lanes)}
 	if s.config.Query.UsesProximity() { // robots depend on each other
 		r.lane = 0
 	}

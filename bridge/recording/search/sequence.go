@@ -3,6 +3,7 @@ package search
 import (
 	"cmp"
 	"context"
+	"errors"
 	"math"
 	"slices"
 
@@ -25,6 +26,8 @@ type record struct {
 	device  *player.Device
 	payload any
 	up      *session
+
+	position position // of a data message, if the query has a coverage
 }
 
 // session is what begins with an up.
@@ -33,6 +36,8 @@ type session struct {
 	devices []*player.Device
 	goesOn  bool // it began in an earlier file of the same recording
 	trial   int
+
+	worldTrial *worldTrial // nil if the query has no coverage
 }
 
 type kind uint8
@@ -40,7 +45,7 @@ type kind uint8
 const (
 	data kind = iota
 	pass
-	tapped // only a Tap needs it
+	unused // no condition needs it, but a Tap or the length of the run may
 	up
 	known
 	down
@@ -86,13 +91,14 @@ func (s *Search) take(f *file, rec *recording.Record, p *problem.Problem) {
 		name = f.source.Name(name)
 	}
 	s.noteLoss(f.source.Trial, name, rec)
-	if rec.Cause == recording.NoAnswer { // there is nothing to test
+	isAbsent := rec.Cause == recording.NoAnswer || rec.Cause == recording.UnconfirmedEnd && s.robots[name] == nil
+	if isAbsent { // there is nothing to test
 		return
 	}
 	out := record{robot: s.robot(name), device: rec.Device}
 	switch rec.Kind {
 	case recording.Up:
-		out.kind, out.up = up, &session{rec.World, rec.Devices, rec.Continued, f.source.Trial}
+		out.kind, out.up = up, &session{world: rec.World, devices: rec.Devices, goesOn: rec.Continued, trial: f.source.Trial}
 	case recording.Known:
 		out.kind = known
 	case recording.Down:
@@ -101,20 +107,25 @@ func (s *Search) take(f *file, rec *recording.Record, p *problem.Problem) {
 		out.kind, out.count = lost, rec.Count
 	default:
 		out.time, out.subtype, out.payload = rec.Header.Timestamp, rec.Header.Subtype, rec.Payload
+		if !rec.Logged.IsZero() {
+			out.arrival = float64(rec.Logged.UnixMicro()) / 1e6
+		}
+		needed := s.config.Query.Choose(rec.Header.Interf)
+		if needed == query.Nothing && s.config.Tap == nil && s.trials != nil { // it shows only that the run goes on
+			out.kind = unused
+			break
+		}
 		s.count(out.time)
 		if pause := f.pauses.Take(f.run.Name(), rec.Robot, rec.Header); pause != nil {
 			s.fault(pause)
 		}
-		if !rec.Logged.IsZero() {
-			out.arrival = float64(rec.Logged.UnixMicro()) / 1e6
-		}
 		if rec.Payload == nil {
-			if s.config.Query.Choose(rec.Header.Interf) != query.Time {
+			if needed != query.Time {
 				return // a line without payload was sent to nobody
 			}
 			out.kind = pass
 		} else if s.config.Tap != nil {
-			out.kind = [...]kind{query.Whole: data, query.Time: pass, query.Nothing: tapped}[s.config.Query.Choose(rec.Header.Interf)]
+			out.kind = [...]kind{query.Whole: data, query.Time: pass, query.Nothing: unused}[needed]
 		}
 	}
 	f.records = append(f.records, out)
@@ -136,6 +147,15 @@ func (s *Search) count(time float64) {
 		s.result.First, s.result.Last = time, time
 	}
 	s.result.First, s.result.Last = min(s.result.First, time), max(s.result.Last, time)
+}
+
+// errEndedEarly stops the readers after Config.EndsAt has returned true.
+var errEndedEarly = errors.New("search: ended early")
+
+// endsAt reports whether the search ends before a record.
+func (s *Search) endsAt(r *record) bool {
+	isMessage := r.kind == data || r.kind == pass
+	return isMessage && s.config.EndsAt != nil && s.config.EndsAt(r.robot.name, r.device.Addr, r.time)
 }
 
 // sequence puts the records of all files in one order and hands them to the
@@ -161,6 +181,13 @@ func (s *Search) sequence(ctx context.Context, readers *errgroup.Group) error {
 		if f, err = s.earliest(ctx, readers); f == nil || err != nil {
 			break
 		}
+		if s.endsAt(&f.records[f.next]) {
+			s.sendLast(b)
+			return errEndedEarly
+		}
+		if s.trials != nil {
+			s.trials.take(&f.records[f.next])
+		}
 		b.records = append(b.records, f.records[f.next])
 		s.worlds.take(&f.records[f.next])
 		if f.next++; f.next < len(f.records) {
@@ -176,11 +203,16 @@ func (s *Search) sequence(ctx context.Context, readers *errgroup.Group) error {
 	if err != nil {
 		return err
 	}
+	s.sendLast(b)
+	return nil
+}
+
+// sendLast sends a batch that ends all robots.
+func (s *Search) sendLast(b *batch) {
 	for _, r := range s.order {
 		b.records = append(b.records, record{robot: r, kind: end})
 	}
 	s.send(b)
-	return nil
 }
 
 // simultaneous reports whether the files have arrival times, and some were recorded side by
@@ -239,7 +271,7 @@ func (f *file) when() float64 {
 	if f.asleep {
 		return f.begins
 	}
-	if r := &f.records[f.next]; r.kind == data || r.kind == pass || r.kind == tapped {
+	if r := &f.records[f.next]; r.kind == data || r.kind == pass || r.kind == unused {
 		if f.byArrival {
 			return cmp.Or(r.arrival, r.time)
 		}

@@ -50,6 +50,12 @@ type Annotator struct {
 	guesses  map[string]*guess // by robot
 	warned   map[string]bool   // the keys that warnUnused has logged
 
+	trial      trialState
+	placements sync.Map                  // robot name → *atomic.Uint32, the calls of Placed
+	verdicts   sync.Map                  // interface and index → *atomic.Pointer[bool]; see SetOldStall
+	stalls     map[player.Addr]*oldStall // by interface and index
+	raw        []byte                    // the body of the message that follows
+
 	session
 
 	planner plannerState // belongs to the client's goroutine
@@ -80,9 +86,10 @@ type device struct {
 	robot         *robot
 	reported      player.Annotation // to the next handler
 	silent        bool
-	decided       bool  // whether to poll, at the first reading
-	exact         bool  // its odometry is the simulator's true pose
-	poll          *poll // nil: not polled
+	decided       bool      // whether to poll, at the first reading
+	exact         bool      // its odometry is the simulator's true pose
+	poll          *poll     // nil: not polled
+	stall         *oldStall // nil until its first position2d reading
 
 	plain player.Annotation // reported, without pose
 	pose  odometry.Pose     // from its robot's Reckoner
@@ -95,6 +102,13 @@ func New(c Config) (*Annotator, error) {
 	c.Client.Handler, c.Client.Silent, c.Client.Annotations, c.Client.Passive = a, a.silent, true, true
 	a.guesses = map[string]*guess{}
 	a.warned = map[string]bool{}
+	a.stalls = map[player.Addr]*oldStall{}
+	if next := c.Client.Raw; next != nil {
+		c.Client.Raw = func(body []byte) {
+			a.raw = body
+			next(body)
+		}
+	}
 	c.Client.Declared = a.declared
 	c.Client.WatchGroups = true
 	if gateway, ok := c.Client.Relay.(client.AnnotationRelay); ok {
@@ -137,6 +151,7 @@ func key(a player.Addr) player.Addr { return player.Addr{Interf: a.Interf, Index
 // Up implements client.Handler.
 func (a *Annotator) Up(devices []client.Device) {
 	a.session = session{devices: make(map[player.Addr]*device, len(devices)), robots: map[string]*robot{}}
+	a.trial.latest.Store(0)
 	a.listed, _ = a.client.Devices() // the session exists during Up
 	a.simulation = a.findSimulation()
 	a.simulated = a.simulation.client != nil || slices.ContainsFunc(devices, simulated)
@@ -175,8 +190,20 @@ func (a *Annotator) Message(h player.Header, payload any) {
 		default:
 		}
 	}
-	if h.Interf == player.InterfacePosition2D && a.gateway == nil { // otherwise relay.Data has done it
+	if a.gateway == nil { // otherwise relay.Data has done it
+		a.followTrial(h)
+	}
+	if h.Interf == player.InterfacePosition2D && a.gateway == nil {
 		a.position(h, payload)
+	}
+	if state, ok := payload.(*iface.Position2DData); ok {
+		if a.gateway == nil {
+			a.followStall(h, state)
+		}
+		if a.HasOldStall(h.Addr) {
+			state.Stall = 0
+			clearStall(a.raw)
+		}
 	}
 	if h.Interf == player.InterfacePosition3D {
 		a.reckon(a.devices[key(h.Addr)], h.Timestamp, payload)
@@ -243,6 +270,8 @@ func (a *Annotator) annotate(d *device) client.Device {
 	n := &out.Annotation
 	n.Silent = n.Silent || d.silent
 	n.Simulated = n.Simulated || a.simulated && player.Converts(d.Driver)
+	n.Trial += a.trial.applied.Number // a gateway's broker counts its own resets
+	n.Resetting = n.Resetting || a.trial.applied.IsResetting
 	settings := d.robot.settings
 	switch p := d.poll; {
 	case d.exact:

@@ -36,8 +36,13 @@ func (r *relay) Annotated(addr player.Addr, a player.Annotation) {
 // Data implements client.Relay. The gateway gets a reading before the handler
 // does, so the correction is updated here.
 func (r *relay) Data(h player.Header, body []byte) {
+	r.annotator.followTrial(h)
 	if h.Interf == player.InterfacePosition2D && h.Subtype == iface.DataPosition2DState && iface.Decode(body, &r.state) == nil {
 		r.annotator.position(h, &r.state)
+		r.annotator.followStall(h, &r.state)
+		if r.annotator.HasOldStall(h.Addr) {
+			clearStall(body)
+		}
 	}
 	if h.Interf == player.InterfacePlanner && h.Subtype == iface.DataPlannerState {
 		body = r.annotator.plannerBody(h.Addr, body)

@@ -28,6 +28,7 @@ type track struct {
 	samples    []sample // without a jump, oldest first
 	truth      *sample  // waits for the first odometry after its time
 	known      bool
+	isExact    bool // the odometry has equalled the true pose in motion, so it is not gps, which lags
 	correction player.Transform
 	guess      *guess // nil if the model is configured
 }
@@ -74,6 +75,9 @@ func (t *track) pair(truth sample) {
 		return // the odometry of that time is gone
 	}
 	before, after := t.samples[next-1], t.samples[next]
+	if before.speed > 0 && !before.stall {
+		t.isExact = same(before.pose, truth.pose) && !same(after.pose, truth.pose)
+	}
 	var c player.Transform
 	odometry := truth.pose
 	// Stage's gps localization reports the true pose one step late.
@@ -99,7 +103,12 @@ func (t *track) pair(truth sample) {
 // held returns the correction for sample i, given the one for the sample before.
 // Stage keeps integrating the odometry of a stalled robot, which does not move.
 func (t *track) held(c player.Transform, i int) player.Transform {
-	if i == 0 || !t.samples[i].stall || c == (player.Transform{}) || t.samples[i].pose == t.samples[i-1].pose {
+	if i == 0 || !t.samples[i].stall || t.samples[i].pose == t.samples[i-1].pose {
+		return c
+	}
+	// With gps, the first stalled reading shows the last move.
+	mayBeGPS := c == (player.Transform{}) && !t.isExact
+	if mayBeGPS && !t.samples[i-1].stall {
 		return c
 	}
 	if held := player.Correction(c.Apply(t.samples[i-1].pose), t.samples[i].pose); held.Finite() {

@@ -61,3 +61,38 @@ func TestStalledRobotStaysInPlace(t *testing.T) {
 		t.Errorf("got %v, want %v", got, want)
 	}
 }
+
+// The correction is the identity both for gps and for exact odometry in the world's frame.
+func TestStallWithoutCorrection(t *testing.T) {
+	const lastMove = 5
+	for name, c := range map[string]struct {
+		isGPS    bool
+		polledAt int // a step
+		wantStep int // whose true pose the robot keeps
+	}{
+		"gps, polled at rest":        {isGPS: true, polledAt: 0, wantStep: lastMove},
+		"gps, polled in motion":      {isGPS: true, polledAt: 3, wantStep: lastMove},
+		"odometry, polled in motion": {polledAt: 3, wantStep: lastMove},
+		"odometry, polled at rest":   {polledAt: 0, wantStep: lastMove + 1}, // one step looks like the lag of gps
+	} {
+		var k track
+		var s sample
+		for step := range 20 {
+			s = circling(step)
+			s.stall = step > lastMove
+			if step == 0 {
+				s.speed = 0
+			}
+			if c.isGPS {
+				s.pose = circling(min(max(step-1, 0), lastMove)).pose
+			}
+			if step == c.polledAt {
+				k.truth = new(circling(step))
+			}
+			k.add(s)
+		}
+		if got, want := k.correction.Apply(s.pose), circling(c.wantStep).pose; !same(got, want) {
+			t.Errorf("%s: got %v, want %v", name, got, want)
+		}
+	}
+}

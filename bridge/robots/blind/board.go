@@ -12,6 +12,9 @@ import (
 // Allowance is how long a robot that has just come up may lack inputs without a report.
 const Allowance = 3 * time.Second
 
+// ResetAllowance is how long a reset may suspend conditions without a report, as long as any fault may last.
+const ResetAllowance = time.Second
+
 // Robot is what a robot supplies to conditions. It is immutable.
 type Robot struct {
 	Name  string `json:"name"`
@@ -20,6 +23,8 @@ type Robot struct {
 	Away     bool `json:"away,omitempty"`
 	Silent   bool `json:"silent,omitempty"`   // it is connected, but all of its devices are silent
 	Starting bool `json:"starting,omitempty"` // it is within its Allowance
+	// Resetting says that a reset has suspended its conditions for longer than ResetAllowance.
+	Resetting bool `json:"resetting,omitempty"`
 	// Skips are the clients that a skip makes blind.
 	Skips map[ClientID]Skip `json:"skips,omitempty"`
 	// SkippedKeys is the same as the robot's own broker knows it.

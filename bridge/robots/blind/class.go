@@ -113,6 +113,8 @@ func (c *class) lackOf(f *fleet, r *Robot) condition.Lack {
 		return condition.Lack{Cause: condition.Silent}
 	case r.Away:
 		return condition.Lack{Cause: condition.Away}
+	case r.Resetting, c.sub.OnTicks() && f.resetting[r.World]: // one robot's pose suspends the ticks of all
+		return condition.Lack{Cause: condition.Resetting}
 	}
 	if l := cmp.Or(c.sub.SupplyLack(r.Name, &r.Supply), r.skipLack(c.skipped, c.sub)); l != (condition.Lack{}) || !c.sub.OnTicks() {
 		return l

@@ -17,6 +17,8 @@ type fleet struct {
 	failures map[uint64]bool   // digests of the conditions that fail, or have a blind window, anywhere
 	skipped  map[ClientID]bool // the clients that a skip makes blind anywhere
 	targets  map[target][]string
+
+	resetting map[string]bool // the worlds that have a robot with Resetting
 }
 
 // target is the argument of distance_to, in a world.
@@ -27,6 +29,7 @@ func (f *fleet) next(robots map[string]*Robot) (next *fleet, changed []string) {
 	next = &fleet{
 		robots: robots, before: map[string]*Robot{}, names: slices.Sorted(maps.Keys(robots)),
 		failures: map[uint64]bool{}, skipped: map[ClientID]bool{}, targets: map[target][]string{},
+		resetting: map[string]bool{},
 	}
 	for name, r := range robots {
 		old := f.robots[name]
@@ -38,6 +41,9 @@ func (f *fleet) next(robots map[string]*Robot) (next *fleet, changed []string) {
 		}
 		if r.Starting && old != nil {
 			next.before[name] = old
+		}
+		if r.Resetting {
+			next.resetting[r.World] = true
 		}
 		for digest := range r.Failures {
 			next.failures[digest] = true

@@ -77,6 +77,8 @@ type Skip struct {
 type Policy struct {
 	cpus        Queue
 	isContended bool
+	usage       Usage // the last sample
+	shortage    shortage
 	skipped     []subscribe.Key // sorted; immutable
 	penalties   map[subscribe.Key]*penalty
 
@@ -114,7 +116,12 @@ func (p *Policy) Observe(q *Queue, from, to time.Duration) {
 
 // SetRunnable takes the number of goroutines that wait for a CPU. While many do, matching is behind
 // even if other work leaves it only a part of the CPUs.
-func (p *Policy) SetRunnable(goroutines int) { p.isContended = goroutines > 2*p.cpus.servers }
+func (p *Policy) SetRunnable(goroutines int) {
+	p.isContended = goroutines > 2*p.cpus.servers
+	if goroutines == 0 { // the broker has caught up
+		p.shortage = shortage{}
+	}
+}
 
 // Stalled takes a pause of at least StallGap in a connection's readings. Catching up on them is no
 // client's fault, unless late work has caused the pause.
@@ -138,6 +145,9 @@ func (p *Policy) Changed(now time.Duration, key subscribe.Key) {
 	}
 }
 
+// Added takes further subscriptions of a client. Its skip goes on, because it cannot be cheaper now.
+func (p *Policy) Added(now time.Duration) { p.meterUntil(now + meteringTime) }
+
 func (p *Policy) meterUntil(end time.Duration) { p.cpus.meteredUntil = max(p.cpus.meteredUntil, end) }
 
 func (p *Policy) isSkipped(key subscribe.Key) bool { return slices.Contains(p.skipped, key) }
@@ -150,6 +160,7 @@ func (p *Policy) Charge(q *Queue, w Work, audience Audience) (Skip, bool) {
 	if len(w.Payers) > 0 && !p.isSkipped(w.Payers[0]) { // a session may not know of a skip yet
 		work = w.Earlier + q.believe(w.Lap, w.Payers[0])
 	}
+	p.shortage.charge(w.Payers, work)
 	othersNeedCPU := audience.Anywhere && p.isContended
 	isLate := q.charge(w, work, tolerance(audience.AtQueue), false)
 	areCPUsLate := p.cpus.charge(w, work, tolerance(othersNeedCPU), p.isContended)
@@ -171,9 +182,6 @@ func (p *Policy) Charge(q *Queue, w Work, audience Audience) (Skip, bool) {
 		return Skip{}, false
 	}
 	q.forgive()
-	p.cpus.forgive()
-	p.excuse = skipExcuse
-	p.excusedAt = w.To
 	return p.skip(key, w.To), true
 }
 
@@ -205,6 +213,10 @@ func (p *Policy) failedRetry(q *Queue) (subscribe.Key, bool) {
 func (p *Policy) hasProbation() bool { return len(p.penalties) > len(p.skipped) }
 
 func (p *Policy) skip(key subscribe.Key, now time.Duration) Skip {
+	p.cpus.forgive()
+	p.shortage = shortage{}
+	p.excuse = skipExcuse
+	p.excusedAt = now
 	skip := Skip{Key: key, Length: firstSkip}
 	if last := p.penalties[key]; last != nil {
 		skip.Again = true

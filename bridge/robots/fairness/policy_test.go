@@ -302,6 +302,11 @@ func TestSkipsGrowUntilTheLoadFits(t *testing.T) {
 	if want := []time.Duration{1, 2, 4, 8, 16, 16}; !slices.Equal(lengths, want) {
 		t.Fatalf("skips of %d s; want %d", lengths, want)
 	}
+	b.Added(b.now)
+	b.run(100*ms, modest)
+	if len(b.Skipped()) == 0 {
+		t.Error("a further subscription has ended the skip")
+	}
 	b.Changed(b.now, 2)
 	b.run(100*ms, modest, client{2, 1, 100 * us})
 	if len(b.Skipped()) > 0 {

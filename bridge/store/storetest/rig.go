@@ -113,7 +113,7 @@ func Subscription(id, keep string) *api.Subscription {
 // too: whoever is given them counts who holds them.
 func Clone(records []api.Record) []api.Record {
 	own := func(r *api.Reading) *api.Reading {
-		return &api.Reading{Robot: r.Robot, Interface: r.Interface, Index: r.Index, Time: r.Time, JSON: r.JSON, Messages: r.Messages, Turn: r.Turn}
+		return &api.Reading{Robot: r.Robot, Interface: r.Interface, Index: r.Index, Time: r.Time, JSON: r.JSON, Messages: r.Messages, Turn: r.Turn, Trial: r.Trial}
 	}
 	all := make([]api.Record, len(records))
 	for i, r := range records {

@@ -15,13 +15,6 @@ import (
 func stampOf(n api.Stamp) api.Record { return &api.StampRecord{Stamp: n} }
 func taskOf(n uint64) api.Record     { return &api.TaskRecord{Number: n, Queue: "q"} }
 
-func (p *process) write(t *testing.T, records ...api.Record) *process {
-	t.Helper()
-	p.w.Append(records)
-	check(t, p.writing(p.w.flush))
-	return p
-}
-
 // restart starts a new process on p's directory, after a broker without a stream has
 // appended local to it.
 func (p *process) restart(t *testing.T, local ...api.Record) *process {

@@ -132,8 +132,29 @@ func claimOf(robot string) []api.Record {
 func (p *process) keep(t storetest.TB, robots ...string) {
 	t.Helper()
 	for _, robot := range robots {
-		p.w.Append(claimOf(robot))
-		check(t, p.writing(p.w.flush))
+		p.write(t, claimOf(robot)...)
+	}
+}
+
+// write stores records as exactly one batch. It does not use flush, which adds an empty
+// batch if the writer has already taken the records.
+func (p *process) write(t storetest.TB, records ...api.Record) *process {
+	t.Helper()
+	batch := p.w.Append(records)
+	check(t, p.writing(func(ctx context.Context) error { return p.awaitKept(ctx, batch) }))
+	return p
+}
+
+func (p *process) awaitKept(ctx context.Context, batch uint64) error {
+	for {
+		if kept, refused := p.w.Kept(); kept >= batch || refused != nil {
+			return refused
+		}
+		select {
+		case <-p.w.Changed():
+		case <-ctx.Done():
+			return ctx.Err()
+		}
 	}
 }
 

@@ -87,7 +87,7 @@ func notification(n *protocol.Notify, matched *protocol.Matched) []byte {
 	case matched.Values != nil:
 		b = append(append(b, `,"values":`...), protocol.JSON(matched.Values)...)
 	case n.Reading != nil:
-		b = append(append(b, `,"reading":`...), protocol.JSON(n.Reading)...)
+		b = append(append(b, `,"reading":`...), clientapi.ReadingJSON(n.Reading)...)
 	}
 	return append(b, '}')
 }

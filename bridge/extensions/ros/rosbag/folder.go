@@ -12,7 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 
 	"callboard/internal/charset"
 	"callboard/internal/safefile"
@@ -73,7 +73,7 @@ func listedFiles(dir string) ([]string, error) {
 		} `yaml:"rosbag2_bagfile_information"`
 	}
 	if err := yaml.Unmarshal(text, &metadata); err != nil {
-		if _, ok := errors.AsType[*yaml.TypeError](err); ok {
+		if _, ok := errors.AsType[*yaml.LoadErrors](err); ok {
 			return nil, inFile(name, "expected rosbag2_bagfile_information with one list of relative_file_paths")
 		}
 		return nil, inFile(name, strings.TrimPrefix(err.Error(), "yaml: "))

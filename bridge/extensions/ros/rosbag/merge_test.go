@@ -50,6 +50,18 @@ func TestUnindexedBagWithClockReset(t *testing.T) {
 	}
 }
 
+func TestIndexedBagWithRestart(t *testing.T) {
+	var all messages
+	for step := range 200 {
+		for _, topic := range []string{"/rear", "/scan"} {
+			all = append(all, bagtest.Message{Topic: topic, Type: "sensor_msgs/LaserScan", Time: int64(1+step%100) * 1e8, Data: []byte{byte(step)}})
+		}
+	}
+	for name, data := range containers(t, all) {
+		t.Run(name, func(t *testing.T) { expect(t, write(t.TempDir(), "bag", data), all) })
+	}
+}
+
 func twoTransformTypes() messages {
 	all := sample(6, 30)
 	for i := range all {

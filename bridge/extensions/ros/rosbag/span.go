@@ -5,7 +5,7 @@ import (
 	"math"
 	"path/filepath"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 
 	"callboard/internal/safefile"
 )

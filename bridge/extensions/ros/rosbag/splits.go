@@ -51,9 +51,11 @@ func (r *Reader) mergeSplits() {
 // hasClockReset reports whether a topic runs backwards within a file. It leaves errors for Next to report.
 func (r *Reader) hasClockReset(p part) bool {
 	c, err := p.read(r.wanted)
-	if err != nil {
-		return false
-	}
+	return err == nil && runsBackwards(c, func(from, to int64) bool { return from-to > maxOverlap })
+}
+
+// runsBackwards reports whether isReset accepts a step of some topic, and closes the cursor.
+func runsBackwards(c cursor, isReset func(from, to int64) bool) bool {
 	defer c.close()
 	latest := map[*Topic]int64{}
 	for {
@@ -62,7 +64,7 @@ func (r *Reader) hasClockReset(p part) bool {
 		case isProblem(err):
 		case err != nil:
 			return false
-		case latest[m.Topic]-m.Time > maxOverlap:
+		case isReset(latest[m.Topic], m.Time):
 			return true
 		default:
 			latest[m.Topic] = max(latest[m.Topic], m.Time)

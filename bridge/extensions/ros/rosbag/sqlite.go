@@ -23,14 +23,15 @@ const sqliteDriver = "sqlite"
 type sqliteBag struct {
 	source
 	contents
-	options string
-	ids     map[int64]*Topic
-	counts  map[int64]int64
-	cut     *problem.Problem // set if the file is truncated
-	damaged bool             // the time index is not to be trusted
-	page    int64            // the page size, if the file is truncated and can be salvaged
-	hasLog  bool             // it has a write-ahead log
-	table   *messageTable    // nil if it is read with SQL
+	options  string
+	ids      map[int64]*Topic
+	counts   map[int64]int64
+	cut      *problem.Problem // set if the file is truncated
+	damaged  bool             // the time index is not to be trusted
+	restarts bool             // see isRestart
+	page     int64            // the page size, if the file is truncated and can be salvaged
+	hasLog   bool             // it has a write-ahead log
+	table    *messageTable    // nil if it is read with SQL
 }
 
 func loadSQLite(s source, head []byte, size int64, topics catalog, tmp *scratch) (part, error) {
@@ -70,7 +71,29 @@ func loadSQLite(s source, head []byte, size int64, topics catalog, tmp *scratch)
 	for id, t := range b.ids {
 		t.Count += b.counts[id]
 	}
+	b.restarts = hasRestart(db)
 	return b, nil
+}
+
+// hasRestart reports whether isRestart accepts a step of some topic. It leaves errors for Next to report.
+func hasRestart(db *sql.DB) bool {
+	rows, err := db.Query(`SELECT topic_id, timestamp FROM messages ORDER BY id`)
+	if err != nil {
+		return false
+	}
+	defer rows.Close()
+	latest := map[int64]int64{}
+	for rows.Next() {
+		var topic, time int64
+		if rows.Scan(&topic, &time) != nil {
+			return false
+		}
+		if isRestart(latest[topic], time) {
+			return true
+		}
+		latest[topic] = max(latest[topic], time)
+	}
+	return false
 }
 
 // prepare chooses how to open the database without creating files beside it.
@@ -243,7 +266,7 @@ func (b *sqliteBag) openRows(wanted selection, _ int) (cursor, error) {
 		}
 	}
 	order := "timestamp, id"
-	if b.damaged {
+	if b.damaged || b.restarts {
 		order = "id"
 	}
 	c.rows, err = db.Query(fmt.Sprintf(`SELECT id, topic_id, timestamp, CASE WHEN octet_length(data) <= %d THEN data ELSE 0 END

@@ -96,6 +96,7 @@ func notification(n *protocol.Notify, matched *protocol.Matched, name string) []
 	if matched.Values != nil {
 		one.Reading = nil
 	}
+	one.Reading = clientapi.ReadingJSON(one.Reading)
 	return protocol.AppendNotify(nil, &one)
 }
 

@@ -165,9 +165,7 @@ func (m *Member) decode() bool {
 	n, r := m.notify, &m.reading
 	r.Prefix, r.Frame, r.Geometry, r.Time, r.Object = m.robot.Frames, m.device.Frame, m.device.Geometry, n.Time, n.Reading
 	r.Device = m.device.known
-	if protocol.IsCBOR(r.Object) {
-		r.Object = protocol.JSON(r.Object)
-	}
+	r.Object = clientapi.ReadingJSON(r.Object)
 	m.failed = r.Decode(n.Messages) != nil // a broker sends none such
 	return !m.failed
 }

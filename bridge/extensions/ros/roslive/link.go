@@ -267,6 +267,7 @@ func (l *link) setOpen(p *port, index uint16, open bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	p.open[index] = open
+	delete(p.joined, index)
 	t := l.topics[index]
 	l.follow(t)
 	l.reviewDelivery(t)

@@ -31,6 +31,7 @@ type port struct {
 	sensors   map[player.Addr]string    // the names of their topics; immutable
 	topics    map[uint16]*player.Device // the devices of topic(), by index
 	open      map[uint16]bool           // of those
+	joined    map[uint16]bool           // by a session, since it was opened
 
 	descriptions map[uint16]*player.Topic // as the server has them, with their definitions
 	unreadable   map[uint16]string        // see link.unreadableTypes
@@ -63,6 +64,7 @@ func sensorsOf(robot *toplayer.LiveRobot) map[player.Addr]string {
 // newPort starts a server without devices.
 func (l *link) newPort(ctx context.Context, robot *toplayer.LiveRobot, drive *Drive) (*port, error) {
 	p := &port{link: l, pipe: server.NewPipeListener(robot.Name, 0), drive: drive, namespace: robot.Namespace, sensors: sensorsOf(robot), open: map[uint16]bool{}}
+	p.joined = map[uint16]bool{}
 	p.descriptions = map[uint16]*player.Topic{}
 	p.unreadable = l.unreadableTypes(robot)
 	made, err := server.New(server.Config{Listener: p.pipe, Drivers: []server.Driver{p}, Clock: p.clock})
@@ -144,6 +146,20 @@ func (p *port) Open(a player.Addr) error {
 		p.link.setOpen(p, a.Index, true)
 	}
 	return nil
+}
+
+// Joined implements server.Joiner. A new session can open a topic before the previous one has closed it,
+// and the bridge then does not send a latched message again.
+func (p *port) Joined(a player.Addr, _ server.Client) {
+	if a.Interf != player.InterfaceTopic {
+		return
+	}
+	p.link.mu.Lock()
+	defer p.link.mu.Unlock()
+	if p.joined[a.Index] { // the first session has got it from Open
+		p.link.repeatLatest(p, p.link.topics[a.Index])
+	}
+	p.joined[a.Index] = true
 }
 
 // Close implements server.Driver.

@@ -28,8 +28,10 @@ type Converter struct {
 	waits     bool               // some of those edges change
 	devices   map[*Topic]*device
 	queue     []waiting
-	read      int64 // bytes so far
-	received  int64 // ns, of the latest converted message
+	read      int64     // bytes so far
+	received  int64     // ns, of the latest converted message
+	accepted  int64     // ns, of the latest one that was readable
+	flushed   []Reading // by accept, until Convert returns them
 
 	poses      map[*Topic]*history
 	followed   map[*Topic]*followed
@@ -140,6 +142,8 @@ func (c *Converter) Convert(out []Reading, t *Topic, received int64, data []byte
 	var err error
 	if c.layout.Converts(t) {
 		err = c.convert(t, received, data)
+		out = append(out, c.flushed...)
+		c.flushed = nil
 	}
 	if f := c.followed[t]; f != nil {
 		err = cmp.Or(c.queueTopic(f, received, data), err)
@@ -151,6 +155,23 @@ func (c *Converter) Convert(out []Reading, t *Topic, received int64, data []byte
 		out = append(out, c.release())
 	}
 	return out, nil
+}
+
+// accept takes the receive time of a readable message before it is used. At a reset of the
+// recorder's clock, the waiting readings get the transforms from before it.
+func (c *Converter) accept(received int64) {
+	isReset := c.layout.live == nil && received < c.accepted-clockReset
+	c.accepted = received
+	if !isReset {
+		return
+	}
+	c.flushed = c.Flush(c.flushed)
+	for _, h := range c.histories {
+		h.restart()
+	}
+	for _, h := range c.poses {
+		h.restart()
+	}
 }
 
 func (c *Converter) convert(t *Topic, received int64, data []byte) error {
@@ -218,6 +239,7 @@ func (c *Converter) sensor(t *Topic, received int64, w *wire) {
 	}
 	m := w.sensor(t, whole)
 	if w.Err() == nil {
+		c.accept(received)
 		m.frame, m.child = nil, nil // they point into the message
 		c.enqueue(waiting{topic: t, message: m, received: received})
 	}
@@ -225,12 +247,13 @@ func (c *Converter) sensor(t *Topic, received int64, w *wire) {
 
 // transforms stores a tf message, and queues the positions derived from it.
 func (c *Converter) transforms(t *Topic, received int64, w *wire) {
-	horizon := c.horizon(received)
 	checked := *w
 	if checked.transforms(t, received, nil, func(frame, string, stamped) {}); checked.Err() != nil {
 		w.Fail("%w", checked.Err())
 		return
 	}
+	c.accept(received)
+	horizon := c.horizon(received)
 	w.transforms(t, received, nil, func(child frame, parent string, s stamped) {
 		e := c.layout.frames[child]
 		if e == nil && len(c.layout.frames) >= maxFrames {

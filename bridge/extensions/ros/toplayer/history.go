@@ -29,7 +29,8 @@ const (
 type history struct {
 	*edge
 	// epochs are sorted by stamp. Each reset of the clock starts another.
-	epochs [][]stamped
+	epochs     [][]stamped
+	isOutdated bool // the next transform replaces all others
 }
 
 func newHistory(e *edge) *history {
@@ -45,6 +46,10 @@ func (h *history) add(s stamped, horizon int64) {
 	if h.byReceipt() {
 		s.stamp = s.received
 	}
+	if h.isOutdated {
+		h.isOutdated = false
+		h.epochs = nil
+	}
 	n := len(h.epochs) - 1
 	if n < 0 || s.stamp < h.epochs[n][len(h.epochs[n])-1].stamp-clockReset {
 		h.epochs = append(h.epochs[max(0, n+2-maxEpochs):], []stamped{s})
@@ -58,6 +63,14 @@ func (h *history) add(s stamped, horizon int64) {
 		samples = samples[1:]
 	}
 	h.epochs[n] = samples
+}
+
+// restart keeps only the latest transform, until there is another. After a reset of the
+// recorder's clock, no time tells the earlier transforms from the later ones.
+func (h *history) restart() {
+	latest := h.epochs[len(h.epochs)-1]
+	h.epochs = [][]stamped{latest[len(latest)-1:]}
+	h.isOutdated = true
 }
 
 // epoch returns the transforms that are closest to a moment.

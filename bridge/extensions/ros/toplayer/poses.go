@@ -184,6 +184,7 @@ func (c *Converter) takePose(t *Topic, received int64, w wire) error {
 	if err != nil || !s.pose.plausible() {
 		return err
 	}
+	c.accept(received)
 	c.poses[t].add(s, c.horizon(received))
 	for _, position := range t.positions {
 		c.queuePosition(position, s)

@@ -29,6 +29,8 @@ func TestSummaryOfARobotWithoutACommand(t *testing.T) {
 		"demo, halted later":     {Facts{Wanders: true, Base: resting, Live: stopped(time.Minute, halt...)}, `rule "halt"`},
 		"simulator":              {Facts{IsSimulated: true, Base: moving, Live: &Live{}}, "sim --wander), or another program"},
 		"real":                   {Facts{Base: moving, Live: &Live{}}, "something else drives it"},
+		"real, just stopped":     {Facts{Base: moving, Live: stopped(0)}, ": it was just stopped, and is still braking."},
+		"real, stopped long ago": {Facts{Base: moving, Live: stopped(time.Minute)}, "something else drives it"},
 		"real, halted":           {Facts{Base: resting, Live: &Live{Account: motion.Account{Limits: halt}}}, `rule "halt"`},
 		"real, slowed":           {Facts{Base: resting, Live: &Live{Account: motion.Account{Limits: halt[:1]}}}, "no command"},
 	} {

@@ -186,6 +186,9 @@ func (f *Facts) movingReasons(holds []why.Reason) []why.Reason {
 		return slices.Concat(blocking, []why.Reason{wandering}, others)
 	}
 	unexplained := why.Reason{Code: why.OtherSender, Message: "no command of this broker drives it, so it is still braking, or something else drives it, such as another program"}
+	if account.Kind == motion.Stop && f.mayBeBraking() {
+		unexplained = why.Reason{Code: why.Stopped, Message: "it was just stopped, and is still braking"}
+	}
 	if holds == nil && f.IsSimulated && !f.IsReplayed && !f.mayBeBraking() {
 		unexplained.Message = "no command of this broker drives it, so it wanders (as in demo or sim --wander), or another program drives it"
 	}

@@ -3,6 +3,7 @@ package judge
 import (
 	"math"
 
+	"callboard/subscribe"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/input"
 	"callboard/subscribe/proximity"
@@ -15,6 +16,8 @@ type countdown struct {
 	lapsed  bool // since it latched, the terms of its proof had values that did not make it true
 	// proof is the fleet terms that made it true. A value that other terms lack cannot hide a release.
 	proof condition.TermSet
+	// isSuspended is set while its tests are from between two trials. It then neither counts nor latches.
+	isSuspended bool
 	span
 }
 
@@ -85,6 +88,9 @@ func (m *Monitor) checkCountdown(w *watch, at instant) {
 
 // latch reports false if the rule has latched already.
 func (c *countdown) latch() bool {
+	if c.isSuspended {
+		return false
+	}
 	rises := !c.latched
 	c.latched = true
 	c.lapsed = false
@@ -116,6 +122,10 @@ func TakeFrame(m *Monitor, world string, f *proximity.Frame, absent bool, at flo
 		if w.probe == nil || !w.latches() || !w.probe.OnTicks() {
 			continue
 		}
+		if f.IsResetting && subscribe.SeesPlacements(w.probe.Subscription) {
+			continue
+		}
+		w.countdown.isSuspended = w.countdown.isSuspended && !absent  // no test of its own would end that
 		mayBeBlind := w.state.Blind() || absent && len(w.backlog) > 0 // late ticks never report an absence
 		if mayBeBlind {
 			m.decideAbsent(w, world, f, absent, at)

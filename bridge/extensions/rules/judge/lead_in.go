@@ -124,7 +124,8 @@ func (r *Robot) keepEarlySamples(a *view.Arrival) {
 }
 
 // countEarlySamples counts the values of event topics at the start of the range, where they still stand.
-func (r *Robot) countEarlySamples() {
+// It takes a reading or tick in the range, which replaces such a value if it is at the very start.
+func (r *Robot) countEarlySamples(a *view.Arrival) {
 	from := r.monitor.leadIn.from
 	for i := range r.meters {
 		early := r.meters[i].early
@@ -132,6 +133,9 @@ func (r *Robot) countEarlySamples() {
 			continue
 		}
 		r.meters[i].early = earlySample{}
+		if !r.monitor.leadIn.isPassedBy(a.Time) && samples(r.criteria.measures[i].program, a) {
+			continue
+		}
 		in := r.session.Inputs().Find(view.TopicInput(early.topic))
 		if in != nil && !in.IsStream() && r.isWarm(i, from) {
 			r.countSample(i, from, early.value)

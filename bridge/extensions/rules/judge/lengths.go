@@ -12,17 +12,19 @@ type presence struct {
 	hasTrial bool
 	cutoff   *cutoff  // nil: judged to the end of the run
 	absence  *Absence // nil: unknown
+
+	missing map[Place]float64 // s; see NoteMissing
 }
 
-// place is a world in one trial.
-type place struct {
-	trial int
-	world string
+// Place is a world in one trial.
+type Place struct {
+	Trial int
+	World string
 }
 
 // stay is a robot's part in one trial. Its times are in s.
 type stay struct {
-	place
+	Place
 	start, end                float64 // of Robot.duration; see Robot.stays
 	firstArrival, lastArrival float64 // 0 if unknown
 }
@@ -42,21 +44,21 @@ func (r *Robot) endOf(end float64) float64 {
 }
 
 // SetWorld notes the robot's world.
-func (r *Robot) SetWorld(world string) { r.presence.world = world }
+func (r *Robot) SetWorld(world string) { r.presence.World = world }
 
 // WorldOf returns a robot's latest world.
-func WorldOf(r *Robot) string { return r.presence.world }
+func WorldOf(r *Robot) string { return r.presence.World }
 
 // SetTrial notes the trial of a robot's next session, and reports whether that ends another.
 func SetTrial(r *Robot, trial int) (endsOther bool) {
 	p := &r.presence
-	if endsOther = p.hasTrial && p.trial != trial; endsOther {
+	if endsOther = p.hasTrial && p.Trial != trial; endsOther {
 		p.earlier = r.stays()
 		p.stay = stay{start: r.duration()}
 		r.unwatched.shown = math.NaN()
 		r.monitor.isBetweenTrials = true
 	}
-	p.trial = trial
+	p.Trial = trial
 	p.hasTrial = true
 	return endsOther
 }
@@ -84,6 +86,38 @@ type Absence struct {
 // SetAbsence notes the absence of a robot's world.
 func SetAbsence(r *Robot, a Absence) { r.presence.absence = &a }
 
+// SetMissingEnd notes the seconds for which the judged part of the run went on without a robot's world,
+// on that world's clock. The world lacks at least those.
+func SetMissingEnd(r *Robot, seconds float64) { NoteMissing(r, r.presence.Place, seconds) }
+
+// NoteMissing notes that one of a robot's places has no readings for at least some seconds at the
+// ends of the judged part of the run, on its own clock.
+func NoteMissing(r *Robot, at Place, seconds float64) {
+	if r.presence.missing == nil {
+		r.presence.missing = map[Place]float64{}
+	}
+	r.presence.missing[at] = max(r.presence.missing[at], seconds)
+}
+
+// Time is how far the judge has followed a robot. Its times are in s.
+type Time struct {
+	Stamp       float64 // the reading time
+	Elapsed     float64 // since the first reading
+	Arrival     float64 // of the latest reading
+	IsSuspended bool    // see Robot.Suspend
+}
+
+// TimeOf returns a robot's time, which a message without a reading does not move.
+// It reports false before the first reading.
+func TimeOf(r *Robot) (Time, bool) {
+	m := r.monitor
+	now := m.now
+	if r.session == nil {
+		now = r.unwatched
+	}
+	return Time{Stamp: now.shown, Elapsed: now.elapsed, Arrival: m.arrival, IsSuspended: m.isSuspended}, !math.IsNaN(now.shown)
+}
+
 // length is the longest time for which any of some robots sent, in s on two clocks.
 type length struct{ reading, arrival float64 }
 
@@ -96,7 +130,7 @@ func (l length) including(s stay) length {
 
 // lengths has the seconds for which the trials of a run lasted.
 type lengths struct {
-	byPlace map[place]float64
+	byPlace map[Place]float64
 	longest float64
 }
 
@@ -104,7 +138,7 @@ type lengths struct {
 // If those are empty, or outside the searched range, it lacks a whole trial: nothing has tested it.
 func (l lengths) of(r *Robot) (seconds float64) {
 	for _, s := range r.stays() {
-		seconds += l.byPlace[s.place]
+		seconds += l.byPlace[s.Place]
 	}
 	return cmp.Or(seconds, l.longest)
 }
@@ -114,26 +148,30 @@ func (l lengths) of(r *Robot) (seconds float64) {
 func runLengths(robots []*Robot) lengths {
 	limit := math.Inf(1)
 	byTrial := map[int]length{}
-	byPlace := map[place]length{}
+	byPlace := map[Place]length{}
 	absences := map[string]*Absence{} // by world
+	missing := map[Place]float64{}
 	for _, r := range robots {
+		for p, seconds := range r.presence.missing {
+			missing[p] = max(missing[p], seconds)
+		}
 		if a := r.presence.absence; a != nil {
-			absences[r.presence.world] = a
+			absences[r.presence.World] = a
 		}
 		if c := r.presence.cutoff; c != nil {
 			limit = c.length
 		}
 		for _, s := range r.stays() {
-			byTrial[s.trial] = byTrial[s.trial].including(s)
-			byPlace[s.place] = byPlace[s.place].including(s)
+			byTrial[s.Trial] = byTrial[s.Trial].including(s)
+			byPlace[s.Place] = byPlace[s.Place].including(s)
 		}
 	}
-	all := lengths{byPlace: map[place]float64{}}
+	all := lengths{byPlace: map[Place]float64{}}
 	for p, own := range byPlace {
-		whole := byTrial[p.trial]
+		whole := byTrial[p.Trial]
 		all.longest = max(all.longest, whole.reading)
 		all.byPlace[p] = whole.reading
-		switch absence := absences[p.world]; {
+		switch absence := absences[p.World]; {
 		case own.reading == 0:
 		case absence != nil && absence.IsUpperBound:
 			all.byPlace[p] = min(whole.reading, own.reading+absence.Seconds)
@@ -142,6 +180,7 @@ func runLengths(robots []*Robot) lengths {
 		case own.arrival > 0:
 			all.byPlace[p] = max(own.reading, min(limit, own.reading+(whole.arrival-own.arrival)))
 		}
+		all.byPlace[p] = max(all.byPlace[p], own.reading+missing[p])
 	}
 	return all
 }

@@ -242,7 +242,9 @@ func (m *Monitor) observe(a *view.Arrival) {
 		return
 	}
 	m.advance()
-	if a.Back {
+	if a.BeginsTrial {
+		m.restartCountdowns()
+	} else if a.Back {
 		m.interruptAll()
 	}
 	m.markPose(a)
@@ -312,7 +314,10 @@ func (m *Monitor) examine(w *watch, a *view.Arrival, at instant) bool {
 	t.done = t.done || w.rule == nil || w.bound != nil
 	t.awaitsFor = w.limits() && w.rule.For > 0 && !t.holds && (w.state != State{} || w.followsReset) && m.session.IsTrue(w.probe.Subscription)
 	w.followsReset = w.followsReset && t.awaitsFor
-	if w.latches() && lack.Cause == "" && !w.isKept() {
+	if w.latches() {
+		m.followReset(w, a, at)
+	}
+	if w.latches() && lack.Cause == "" && !w.isKept() && !w.countdown.isSuspended {
 		m.noteCountdown(w, at)
 	}
 	t.holdsWithout = 0

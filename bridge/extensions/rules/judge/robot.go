@@ -122,7 +122,7 @@ func (r *Robot) Follow(config subscribe.SessionConfig, open func(subscribe.Sessi
 		if measures && r.monitor.leadIn.covers(a.Time) {
 			r.keepEarlySamples(a)
 		} else if measures && !(a.Time > r.lastStamp) {
-			r.countEarlySamples()
+			r.countEarlySamples(a)
 			r.measure(a)
 		}
 		if next.Observe != nil {

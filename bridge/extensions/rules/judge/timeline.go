@@ -25,7 +25,8 @@ type timeline struct {
 	start   float64 // elapsed before this connection
 	step    float64 // the latest advance
 
-	isBetweenTrials bool // the time until its next connection does not count
+	isBetweenTrials bool   // the time until its next connection does not count
+	trial           uint32 // of the latest reading
 
 	pauseEnd float64 // elapsed; until then, a long pause of the recording explains an outdated input
 
@@ -80,9 +81,15 @@ func (m *Monitor) advance() {
 	if !wasRunning {
 		m.resume(now, shown)
 	}
+	trial := m.session.Trial()
+	followsReset := trial != m.trial && trial != 0
+	m.trial = trial
+	if wasRunning && followsReset { // a recording has no readings of the reset, whose time belongs to no trial
+		m.start = m.now.elapsed - now
+	}
 	next := instant{m.start + now, shown}
 	m.leadIn.follow(m.now.elapsed, next)
-	if wasRunning && (next.elapsed > m.now.elapsed || record.Arrival() > m.arrival) {
+	if wasRunning && !followsReset && (next.elapsed > m.now.elapsed || record.Arrival() > m.arrival) {
 		m.pass(next.elapsed-m.now.elapsed, record.Arrival()-m.arrival)
 	}
 	m.now = next

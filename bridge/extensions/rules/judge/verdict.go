@@ -83,7 +83,7 @@ func (c *Criteria) verdict(robots []*Robot, lengths lengths, end float64) Verdic
 }
 
 func (c *Criteria) robotVerdict(r *Robot) RobotVerdict {
-	v := RobotVerdict{Name: r.name, World: r.presence.world, FirstHeld: map[string]float64{}}
+	v := RobotVerdict{Name: r.name, World: r.presence.World, FirstHeld: map[string]float64{}}
 	for i := range c.measures {
 		v.Measures = append(v.Measures, c.summarise(i, []*Robot{r}))
 	}

@@ -11,7 +11,7 @@ func WorldVerdicts(c *Criteria, robots []*Robot, end float64) map[string]Verdict
 	lengths := runLengths(robots)
 	byWorld := map[string][]*Robot{}
 	for _, r := range robots {
-		byWorld[r.presence.world] = append(byWorld[r.presence.world], r)
+		byWorld[r.presence.World] = append(byWorld[r.presence.World], r)
 	}
 	verdicts := map[string]Verdict{}
 	for world, own := range byWorld {

@@ -11,6 +11,7 @@ import (
 
 	"callboard/bridge/extensions/standby"
 	"callboard/bridge/link/frame"
+	"callboard/bridge/store"
 )
 
 // ErrUnknown reports a message of another release, which the receiver skips.
@@ -33,7 +34,12 @@ var codec = frame.NewCodec(frame.Types{
 
 // Append appends a message: its type's number, then its numbered fields.
 func Append(b []byte, message standby.Message) ([]byte, error) {
-	packed, err := pack(message)
+	return AppendAs(b, message, store.SharedVersion)
+}
+
+// AppendAs is Append for a side that reads records of versions up to newest.
+func AppendAs(b []byte, message standby.Message, newest int) ([]byte, error) {
+	packed, err := pack(message, newest)
 	if err == nil {
 		err = check(message)
 	}

@@ -28,9 +28,10 @@ type line struct {
 	sealing, checking *seals     // nil on the inner line
 	order             sync.Mutex // frames go in that of their seals
 
-	pieces  []api.Record // of a snapshot that is coming
-	version uint64       // of the protocol, as negotiated
-	skipped sync.Once    // logs the first unknown message
+	pieces        []api.Record // of a snapshot that is coming
+	version       uint64       // of the protocol, as negotiated
+	newestRecords int          // the version that the other side reads
+	skipped       sync.Once    // logs the first unknown message
 }
 
 // Times of connections, in T, and at least.
@@ -69,7 +70,7 @@ func (p *Pair) greet(conn net.Conn, r *bufio.Reader, which standby.Line) (*line,
 		}
 		return nil, fmt.Errorf("%w: %w", errMisfit, err)
 	}
-	l := &line{pair: p, which: which, conn: conn, r: r, version: h.agreed}
+	l := &line{pair: p, which: which, conn: conn, r: r, version: h.agreed, newestRecords: h.Records.Newest}
 	l.out.init(maxWaiting)
 	l.out.try = writeNow(conn)
 	l.out.begin()
@@ -285,7 +286,7 @@ func (p *Pair) toOther(o *standby.ToOther) {
 		p.copy(l, s.Term)
 		return
 	}
-	l.send(kindMessage, encoded(o.Message))
+	l.send(kindMessage, encodedAs(o.Message, l.newestRecords))
 }
 
 // copying is a snapshot that is on its way.
@@ -327,7 +328,7 @@ func (p *Pair) sendSnapshot(l *line, term standby.Term) error {
 	if err != nil {
 		return err
 	}
-	for piece, err := range s.Pieces {
+	for piece, err := range s.Pieces(l.newestRecords) {
 		if err != nil {
 			return err
 		}

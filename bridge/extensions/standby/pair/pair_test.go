@@ -46,7 +46,7 @@ func TestHello(t *testing.T) {
 	own := &hello{Protocol: protocol, Version: spoken.Newest, ID: "p", Side: "A", Records: ownRecords, Nonce: make([]byte, 16), Holds: true}
 	for name, change := range map[string]func(h *hello){
 		"":               func(h *hello) { h.Records.Newest++ }, // a later program
-		"it has stored":  func(h *hello) { h.Records.Writes++ },
+		"it has stored":  func(h *hello) { h.Records.Writes = h.Records.Newest + 1 },
 		"it reads":       func(h *hello) { h.Records.Oldest = h.Records.Writes + 1 },
 		"speaks":         func(h *hello) { h.Version++ },
 		"of broker":      func(h *hello) { h.ID = "q" },

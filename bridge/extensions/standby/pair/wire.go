@@ -64,9 +64,8 @@ type versions struct {
 	Writes int `json:"writes"` // the lowest in which it can send what it has stored
 }
 
-// ownRecords are this program's. It has one way to write, so it is the lower side beside
-// any later program: that one must write this version until both sides are new.
-var ownRecords = versions{Oldest: store.OldestVersion, Newest: store.FormatVersion, Writes: store.FormatVersion}
+// ownRecords are this program's. It sends the newest version that the other side reads.
+var ownRecords = versions{Oldest: store.OldestVersion, Newest: store.FormatVersion, Writes: store.SharedVersion}
 
 func (v versions) reads(other versions) bool {
 	return v.Oldest <= other.Writes && other.Writes <= v.Newest
@@ -156,8 +155,11 @@ func (h *hello) frame() []byte {
 }
 
 // encoded returns a message of the rules as it is written; nil if it cannot be.
-func encoded(m standby.Message) []byte {
-	b, err := format.Append(nil, m)
+func encoded(m standby.Message) []byte { return encodedAs(m, store.SharedVersion) }
+
+// encodedAs is encoded for a side that reads records of versions up to newestRecords.
+func encodedAs(m standby.Message, newestRecords int) []byte {
+	b, err := format.AppendAs(nil, m, newestRecords)
 	if err != nil {
 		return nil // a record without a format, which the store has told of
 	}

@@ -102,6 +102,7 @@ type State struct {
 	NoPlayer  bool                `wire:"11"` // the robot exists only through its publishers
 	World     string              `wire:"12"`
 	Skipped   []subscribe.Key     `wire:"13"` // whose tests are skipped
+	Trial     *Trial              `wire:"14"` // nil for a published robot
 }
 
 // DeviceState is the newest of a device.
@@ -163,6 +164,7 @@ var codec = frame.NewCodec(frame.Types{
 	14: reflect.TypeFor[Arguments](),
 	15: reflect.TypeFor[Forgot](),
 	16: reflect.TypeFor[Skipped](),
+	17: reflect.TypeFor[Trial](),
 })
 
 // Append appends an item.

@@ -30,6 +30,8 @@ func TestWireIsPinned(t *testing.T) {
 		&Tested{Robot: "r", Mark: mark3, Topic: "/estop std_msgs/Bool"},
 		&State{Robot: "r", Devices: []DeviceState{{Mark: mark3, Topic: "/estop std_msgs/Bool"}}},
 		&Skipped{Robot: "r", Version: 3, Keys: []subscribe.Key{4}},
+		&Trial{Robot: "r", Number: 3, IsResetting: true, OldStalls: []player.Addr{addr}, World: WorldTrial{"w", 3, true, 4, 2.5}},
+		&State{Robot: "r", Trial: &Trial{Number: 3}},
 	}
 	var current [][]byte
 	var later []byte

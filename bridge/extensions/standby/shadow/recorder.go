@@ -31,6 +31,7 @@ type Trail struct {
 	devices  map[player.Addr]*marked
 
 	published []Published // each device with its newest messages
+	trial     Trial
 
 	// Under the recorder's lock:
 	pending []Item // in order, since what was taken last

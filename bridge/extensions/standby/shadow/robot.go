@@ -30,6 +30,7 @@ type Robot struct {
 	groups  []*group
 	floors  floors
 	ticked  *Ticked // the active's latest
+	trial   *Trial  // the active's, at the next message to test; nil if it is unknown, and after a takeover
 	arrived uint64  // messages so far
 
 	now          api.Instant // of the latest message or item
@@ -139,7 +140,7 @@ func (r *Robot) Changed(k *player.Device) {
 		r.lacksEvent = r.lacksEvent || r.skippedTopic
 	}
 	r.know(k)
-	r.session.Changed(k)
+	r.session.Changed(r.inTrial(k))
 }
 
 func (r *Robot) know(k *player.Device) *device {
@@ -340,6 +341,11 @@ func (r *Robot) do(then Item) {
 		r.session.Prime()
 	case *Published:
 		r.publish(x)
+	case *Trial:
+		r.followTrial(x)
+		for _, k := range r.all() {
+			r.session.Changed(k)
+		}
 	case *Flushed:
 		r.session.Flush()
 	case *Anew:
@@ -356,7 +362,7 @@ func (r *Robot) do(then Item) {
 func (r *Robot) all() (all []*player.Device) {
 	for _, d := range r.devices {
 		if d.known != nil {
-			all = append(all, d.known)
+			all = append(all, r.inTrial(d.known))
 		}
 	}
 	slices.SortFunc(all, func(a, b *player.Device) int {
@@ -380,7 +386,8 @@ func (r *Robot) test(d *device, known *player.Device, m *Message) {
 	if err != nil {
 		return // no side can read it
 	}
-	r.session.Arrive(player.Reading{Device: known, Subtype: m.Subtype, Time: m.Time, Payload: payload})
+	r.clearOldStall(known.Addr, payload)
+	r.session.Arrive(player.Reading{Device: r.inTrial(known), Subtype: m.Subtype, Time: m.Time, Payload: payload})
 	r.trail.Tested(address(d.known.Addr), r.session.Version(), m.Subtype, m.Time, m.Body)
 }
 
@@ -443,6 +450,7 @@ func (r *Robot) take(now api.Instant, s *State, by *subscribe.Change) {
 	r.by = by
 	r.session.Shadow(by)
 	r.session.Skip(s.Skipped)
+	r.followTrial(s.Trial)
 	r.session.Up(r.all())
 	r.trail.Anew(true)
 	for i := range s.Published {
@@ -479,6 +487,7 @@ func (r *Robot) GoOn() bool {
 // Anew begins all anew in the active's place (R7). told: nobody has ended the states
 // that clients know.
 func (r *Robot) Anew(now api.Instant, told bool) {
+	r.followTrial(nil)
 	r.session.Shadow(nil)
 	if told {
 		r.session.Alone()
@@ -530,6 +539,7 @@ func (r *Robot) goOn(passed []*message) {
 	}
 	slices.SortFunc(rest, func(a, b *message) int { return cmp.Compare(a.number, b.number) })
 	r.testAll(rest)
+	r.followTrial(nil)
 	r.passing = !all // however late that comes: what is behind the marks is told meanwhile
 	r.done = !r.passing
 }

@@ -33,8 +33,8 @@ func (s *wideScanner) Attach(p server.Publisher) { s.publisher = p }
 func (s *wideScanner) Run(ctx context.Context) error {
 	random := rand.New(rand.NewPCG(1, 2))
 	for ticks := time.Tick(time.Second / 10); ctx.Err() == nil; <-ticks {
-		scan := &iface.LaserData{MinAngle: -2, MaxAngle: 2, Resolution: 0.02, MaxRange: 8}
-		for range 201 {
+		scan := &iface.LaserData{MinAngle: -2, MaxAngle: 2, Resolution: 0.004, MaxRange: 8}
+		for range 1001 {
 			scan.Ranges = append(scan.Ranges, 1+6*random.Float32())
 		}
 		s.publisher.Publish(player.Addr{Interf: player.InterfaceLaser}, iface.DataLaserScan, wallSeconds(), scan)

@@ -294,7 +294,8 @@ func TestKeyedVelocitiesBesideAViewer(t *testing.T) {
 	}
 }
 
-// The commands share their direction with the scans. The first ones may wait behind the data in flight.
+// The commands share their direction with the scans. The first may wait behind the data in flight (law 2 in
+// reference/brokers.md). That wait counts against its velocityBound, so it alone may end before the next arrives.
 func TestDrivingBesideAViewerAtTheRobotsBroker(t *testing.T) {
 	const duration = 10 * time.Second
 	run := func(t *testing.T, path memnet.Path, viewerStart time.Duration) {
@@ -314,7 +315,8 @@ func TestDrivingBesideAViewerAtTheRobotsBroker(t *testing.T) {
 		j := <-done
 		scans, _ := viewer.take()
 		t.Logf("%.2f m, %d stops, %d interruptions, %d scans", j.distance, j.stops, len(j.interruptions), len(scans))
-		if j.err != nil || j.stops > 0 || j.distance < cruiseSpeed*(duration-time.Second).Seconds() {
+		firstStops := countStops(s.robot.Speeds()[:2])
+		if j.err != nil || j.stops > firstStops || j.distance < cruiseSpeed*(duration-time.Second).Seconds() {
 			t.Errorf("the robot was disturbed: %v", j.err)
 		}
 		viewed := 3*time.Second + duration - viewerStart

@@ -210,3 +210,66 @@ func (e *electorate) wantPreviousGaps(i int, id string, want int) {
 		e.Fatalf("%s got %d gaps of ~previous; want %d", id, got, want)
 	}
 }
+
+// startBesideNamed links three brokers, of which b0 names itself as the registry, as one of 0.8 does.
+// b2 reads the given robot.
+func (e *electorate) startBesideNamed(robot string) {
+	e.start(0, "r0", "b0", 1, 2)
+	e.start(1, "r1", "", 0, 2)
+	e.wantMatches(e.watch(1), "r0 r1")
+	e.start(2, robot, "", 0, 1)
+}
+
+func (e *electorate) wantUnreachable(c *callboard.Client, robot string) {
+	e.Helper()
+	if err := rig.Drive(c, robot, 0.1, time.Second); err == nil || !strings.Contains(err.Error(), "unreachable") {
+		e.Fatalf("a command to %s: %v; want that its broker or registry is unreachable", robot, err)
+	}
+}
+
+func TestElectionReplacesAnUnreachableNamedRegistry(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
+		e := newElectorate(t, 3)
+		e.startBesideNamed("r2")
+		early := e.watch(1)
+		e.wantMatches(early, "r0 r1 r2")
+		e.brokers[0].Stop()
+		time.Sleep(100 * time.Millisecond)
+		e.wantDrives(1, 2)
+		e.wantDrives(2, 1)
+		late := e.watch(2)
+		e.wantMatches(late, "r1 r2")
+		e.wantMatches(early, "r1 r2")
+		e.wantUnreachable(early, "r0")
+		e.wantUnreachable(late, "r0")
+		waiting := e.Client(e.brokers[2])
+		answer, err := waiting.Subscribe(e.Context(), callboard.Subscription{ID: "r0", Condition: "position.x < 1e9", Robots: []string{"r0"}})
+		e.Must(err)
+		if !strings.Contains(answer.Warning, "registry is unreachable") {
+			t.Errorf("the warning is %q; want that the registry is unreachable", answer.Warning)
+		}
+		e.brokers[0].Start()
+		e.wantMatches(waiting, "r0")
+		e.wantMatches(late, "r0 r1 r2")
+		e.wantMatches(early, "r0 r1 r2")
+	})
+}
+
+// The substitute does not know the robots of the named registry, so it must not give one's name to a namesake.
+func TestSubstituteRegistryKeepsARefusal(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
+		e := newElectorate(t, 3)
+		e.startBesideNamed("r0")
+		e.wantMatches(e.watch(1), "r0 r1")
+		e.brokers[0].Kill()
+		c := e.watch(1)
+		e.wantMatches(c, "r1")
+		e.wantUnreachable(c, "r0")
+		if e.robots[2].HasMoved() {
+			t.Fatal("the later robot of that name has moved")
+		}
+		c.Close()
+		time.Sleep(11 * time.Minute) // b0 is forgotten
+		e.wantMatches(e.watch(1), "r0 r1")
+	})
+}

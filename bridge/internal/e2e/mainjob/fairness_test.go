@@ -29,13 +29,13 @@ func TestTheCostliestClientIsSkipped(t *testing.T) {
 			beams := brokertest.KeepScanningWith(t, near)
 			modest := brokertest.DialAs(t, "modest", brokers[edge].WebSocketURL())
 			greedy := brokertest.DialAs(t, "greedy", brokers[edge].WebSocketURL())
-			brokertest.SubscribeCostly(t, greedy, 100)
+			brokertest.SubscribeCostly(t, greedy)
 			for _, c := range []*callboard.Client{modest, greedy} {
 				brokertest.Subscribe(t, c, brokertest.SeesWall)
 				brokertest.AwaitState(t, c, true)
 			}
 
-			beams.Store(brokertest.OverloadBeams)
+			beams.Store(int32(brokertest.OverloadBeams(t)))
 			var gap, overflow, ended bool
 			brokertest.AwaitEvent(t, greedy, func(e callboard.Event) bool {
 				switch e := e.(type) {
@@ -91,7 +91,8 @@ func TestTheCostliestClientIsSkipped(t *testing.T) {
 }
 
 func TestAReplayWaitsForACostlyClient(t *testing.T) {
-	const scans = 12
+	const beams = 1000 // a log's lines are too short for an overload in one scan
+	scans := max(12, 3*brokertest.OverloadBeams(t)/beams)
 	var text bytes.Buffer
 	w, err := playerlog.NewWriter(playerlog.WriterConfig{W: &text})
 	if err != nil {
@@ -99,7 +100,7 @@ func TestAReplayWaitsForACostlyClient(t *testing.T) {
 	}
 	for i := range scans {
 		h := player.Header{Addr: player.Addr{Robot: 6665, Interf: player.InterfaceLaser}, Type: player.Data, Subtype: 1, Timestamp: float64(i) / 10}
-		if err := w.Write(h, brokertest.ScanOf(1000)); err != nil {
+		if err := w.Write(h, brokertest.ScanOf(beams)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -115,7 +116,7 @@ func TestAReplayWaitsForACostlyClient(t *testing.T) {
 	}}, config.Player{Address: addresses[0], Robot: "r0"})
 	brokertest.Subscribe(t, brokertest.DialAs(t, "modest", b.WebSocketURL()), brokertest.SeesWall)
 	greedy := brokertest.DialAs(t, "greedy", b.WebSocketURL())
-	brokertest.SubscribeCostly(t, greedy, 100)
+	brokertest.SubscribeCostly(t, greedy)
 	brokertest.Subscribe(t, greedy, protocol.Subscription{ID: "all", Condition: "laser.min < 5"})
 	close(gate)
 	got := 0
@@ -143,17 +144,18 @@ func TestRulesAndStopsBesideACostlyClient(t *testing.T) {
 	operator := base.Client(b)
 	brokertest.AwaitRule(t, b.URL(), "near", "clear")
 	greedy := brokertest.DialAs(t, "greedy", b.WebSocketURL())
-	brokertest.SubscribeCostly(t, greedy, 100)
+	brokertest.SubscribeCostly(t, greedy)
 	_, err := operator.Command(t.Context(), callboard.Command{Robot: "r0", Name: "velocity", Args: []any{0.5, 0, 0}})
 	base.Must(err)
 	base.Gets(0.5)
 
-	scan.Store(brokertest.ScanOf(brokertest.OverloadBeams))
+	beams := brokertest.OverloadBeams(t)
+	scan.Store(brokertest.ScanOf(beams))
 	for range 2 { // the second skip ends an attempt to resume
 		brokertest.AwaitEvent(t, greedy, func(g *callboard.Gap) bool { return g.Why == "overflow" })
 	}
-	wall := brokertest.ScanOf(brokertest.OverloadBeams)
-	wall.Ranges[brokertest.OverloadBeams/2] = 0.5
+	wall := brokertest.ScanOf(beams)
+	wall.Ranges[beams/2] = 0.5
 	scan.Store(wall)
 	base.Gets(0.25)
 	_, err = operator.Command(t.Context(), callboard.Command{Robot: "r0", Name: "stop"})

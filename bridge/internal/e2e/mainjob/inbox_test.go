@@ -1,6 +1,7 @@
 package mainjob
 
 import (
+	"math/rand/v2"
 	"slices"
 	"testing"
 	"time"
@@ -56,10 +57,14 @@ func (s *alarmSite) subscribe(brokers ...*rig.Broker) {
 	time.Sleep(time.Second)
 }
 
-// scan sends 15 s of scans. Their times count them from 1.
+// scan sends 15 s of scans. Their times count them from 1. Their ranges are noise, so that packing cannot shrink them.
 func (s *alarmSite) scan(beams int) {
+	random := rand.New(rand.NewPCG(1, 2))
 	for i := range scanCount {
-		ranges := slices.Repeat([]float32{2.3456789}, beams)
+		ranges := make([]float32, beams)
+		for beam := range ranges {
+			ranges[beam] = 1 + 6*random.Float32()
+		}
 		if i%scansPerAlarm == 0 {
 			ranges[0] = 0.3
 		}
@@ -123,7 +128,7 @@ func TestScansEvictNoAlarm(t *testing.T) {
 	cases := map[string]func(s *alarmSite){
 		"default limits": func(s *alarmSite) {
 			s.subscribe(s.Broker("b", s.robot))
-			s.scanWhileAway(8000, func() {})
+			s.scanWhileAway(16000, func() {})
 		},
 		"slow client": func(s *alarmSite) {
 			s.subscribe(s.Broker("b", s.robot+smallInbox))

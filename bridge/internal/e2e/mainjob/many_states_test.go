@@ -3,6 +3,7 @@ package mainjob
 import (
 	"context"
 	"fmt"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -10,6 +11,7 @@ import (
 	callboard "callboard/clients/go"
 	"callboard/internal/testing/brokertest"
 	"callboard/internal/testing/rig"
+	"callboard/internal/testing/systemtest"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/subscribe/protocol"
@@ -51,8 +53,15 @@ func (r *stateReader) count() (known, holding int) {
 }
 
 // A client has more states than its broker compares at once, and than its window of corrections holds.
-func TestManyChangeSubscriptions(t *testing.T) {
-	const robots, subscriptions = 20, 600
+func TestManyChangeSubscriptions(t *testing.T) { testManyStates(t, 20, 600, 600) }
+
+// A client asks for a million states. Those up to the limit are served, and it is told of the others.
+func TestChangeSubscriptionsPastTheLimit(t *testing.T) {
+	systemtest.Require(t)
+	testManyStates(t, 100, 10000, 3000)
+}
+
+func testManyStates(t *testing.T, robots, asked, subscriptions int) {
 	rig.Simulate(t, func(t *testing.T) {
 		var names []string
 		for robot := range robots {
@@ -78,9 +87,14 @@ func TestManyChangeSubscriptions(t *testing.T) {
 		heavy := brokertest.Attach(t, brokers[0])
 		reader := &stateReader{states: map[[2]string]bool{}}
 		rig.Of(t).Go(func(ctx context.Context) error { return reader.read(ctx, heavy) })
-		for i := range subscriptions {
+		for i := range asked {
 			condition := fmt.Sprintf("laser.min < %d.5", i)
-			brokertest.Subscribe(t, heavy, protocol.Subscription{ID: fmt.Sprint("s", i), Condition: condition, Trigger: protocol.TriggerChange, Robots: []string{"r*"}})
+			sub := protocol.Subscription{ID: fmt.Sprint("s", i), Condition: condition, Trigger: protocol.TriggerChange, Robots: []string{"r*"}}
+			if i < subscriptions {
+				brokertest.Subscribe(t, heavy, sub)
+			} else if _, err := heavy.Subscribe(t.Context(), sub); err == nil || !strings.Contains(err.Error(), "states") {
+				t.Fatalf("subscription %d: %v; expected a refusal that names the limit of states", i, err)
+			}
 		}
 		expectTrue := func(perRobot int) {
 			t.Helper()

@@ -2,6 +2,7 @@ package mainjob
 
 import (
 	"context"
+	"fmt"
 	"net"
 	"slices"
 	"strings"
@@ -183,5 +184,62 @@ func TestLostConnectionEndsNoLaterMotion(t *testing.T) {
 		s.Must(program.Move(s.Context(), s.other.WebSocketURL()))
 		s.drive(program, "", 0.3)
 		s.wantSpeedsAfter(time.Minute, 0.5, 0.3)
+	})
+}
+
+// reconnectRobot reloads the robot's broker with a setting that needs a new connection to the robot.
+func (s *driveSite) reconnectRobot(maxSpeed int) {
+	const table = "[robot.r0]\nmax_speed = "
+	if maxSpeed == 1 {
+		s.Edit(s.brokers[0].File, "[[player]]", table+"1\n[[player]]")
+	} else {
+		s.Edit(s.brokers[0].File, fmt.Sprint(table, maxSpeed-1), fmt.Sprint(table, maxSpeed))
+	}
+	s.brokers[0].Reload()
+}
+
+func TestPlainVelocityKeepsItsSenderAcrossAReload(t *testing.T) {
+	atEitherBroker(t, "killed afterwards", func(s *driveSite) {
+		s.drive(s.program, "", 0.5)
+		s.reconnectRobot(1)
+		s.wantSpeedsAfter(10*time.Second, 0.5)
+		s.reconnectRobot(2)
+		s.wantSpeedsAfter(10*time.Second, 0.5)
+		s.host.Cable.Crash()
+		s.wantSpeedsAfter(100*time.Millisecond, 0.5, 0)
+	})
+	atEitherBroker(t, "killed before the robot is back", func(s *driveSite) {
+		s.drive(s.program, "", 0.5)
+		s.player.Cable.Unplug()
+		s.reconnectRobot(1)
+		s.host.Cable.Crash()
+		time.Sleep(10 * time.Second)
+		s.player.Cable.Plug()
+		s.Until("the robot stands", s.robot.IsStopped)
+	})
+	atEitherBroker(t, "killed before the reload, while the robot is away", func(s *driveSite) {
+		s.drive(s.program, "", 0.5)
+		s.player.Cable.Unplug()
+		time.Sleep(10 * time.Second)
+		s.host.Cable.Crash()
+		time.Sleep(time.Second)
+		s.reconnectRobot(1)
+		s.player.Cable.Plug()
+		s.Until("the robot stands", s.robot.IsStopped)
+	})
+	atEitherBroker(t, "a later motion continues", func(s *driveSite) {
+		s.drive(s.program, "", 0.5)
+		s.reconnectRobot(1)
+		time.Sleep(time.Second)
+		s.drive(s.Client(s.other), "", 0.3)
+		s.reconnectRobot(2)
+		s.host.Cable.Crash()
+		s.wantSpeedsAfter(time.Minute, 0.5, 0.3)
+	})
+	atEitherBroker(t, "closed afterwards", func(s *driveSite) {
+		s.drive(s.program, "", 0.5)
+		s.reconnectRobot(1)
+		s.program.Close()
+		s.wantSpeedsAfter(time.Minute, 0.5)
 	})
 }

@@ -39,7 +39,7 @@ robot = {r0.max_speed = 1, r1.max_speed = 2}`} {
 		if text := get("secret-of-the-token"); !strings.Contains(text, "dock") || !strings.Contains(text, "robot.r1") || strings.Contains(text, "r0") || strings.Contains(text, "secret") {
 			t.Errorf("got:\n%s", text)
 		}
-		if text := get("wrong"); !strings.Contains(text, "a token is needed") {
+		if text := get("wrong"); !strings.Contains(text, "the token is unknown") {
 			t.Errorf("with a wrong token: %s", text)
 		}
 	})

@@ -57,8 +57,25 @@ type robot struct {
 	poses         int // with different stamps, on this connection
 	poseStamp     float64
 	firstScanAt   float64 // when it read one of this world
-	scannedAt     float64 // see message
 	notified      bool    // the subscriber's state
+
+	frontScans, rearScans scanLog
+}
+
+// scanLog has the times at which a scanner took the scans that a broker has read, in the robots' time.
+type scanLog struct {
+	latest   float64
+	silences []silence
+}
+
+// silence lies between two scans, if those in between are missing.
+type silence struct{ from, to float64 }
+
+func (l *scanLog) add(takenAt float64) {
+	if l.latest > 0 && takenAt-l.latest > 1.5*period {
+		l.silences = append(l.silences, silence{l.latest, takenAt})
+	}
+	l.latest = takenAt
 }
 
 func must[T any](value T, err error) T {
@@ -298,8 +315,10 @@ func (b *broker) takeReading(m message) {
 	}
 	switch body := b.world.server.bodies[m.robot]; device {
 	case body.front:
-		r.scannedAt = m.scannedAt
+		r.frontScans.add(m.scannedAt)
 		r.firstScanAt = cmp.Or(r.firstScanAt, b.world.now)
+	case body.rear:
+		r.rearScans.add(m.sentAt)
 	case body.base:
 		if m.reading.Time != r.poseStamp {
 			r.poses++

@@ -41,7 +41,12 @@ type robotJudge struct {
 	provenTime  float64   // in which that was true and not blind
 	wasTold     bool      // its subscriber, of a lack
 	lastCause   condition.Cause
-	wasPaused   bool // since the controller's last command
+	wasPaused   bool    // since the controller's last command
+	wasBlind    bool    // the obstacle rule, since the last supply
+	stoodTime   float64 // the server's, at that supply
+
+	lastScan  recorded // the first delivery of the front scanner's latest stamp
+	hidFreeze bool     // see noteScan
 }
 
 // untold is a rule's blindness of which its subscriber has not heard.
@@ -53,6 +58,9 @@ type untold struct {
 // delivered takes a reading that has reached the active broker.
 func (w *world) delivered(m message) {
 	w.recording = append(w.recording, recorded{m, w.now})
+	if m.reading.Device == w.server.bodies[m.robot].front {
+		w.judges[m.robot].noteScan(recorded{m, w.now})
+	}
 	topic, isButton := m.reading.Payload.(*iface.TopicData)
 	if !isButton {
 		return
@@ -63,6 +71,19 @@ func (w *world) delivered(m message) {
 	if j.isDown {
 		j.pressedAt = w.now
 	}
+}
+
+// noteScan finds a gap in which a late scanner recovers by as much as its clock loses. One with its own clock
+// that stays late sends the same stamps at the same times.
+func (j *robotJudge) noteScan(scan recorded) {
+	advance := scan.reading.Time - j.lastScan.reading.Time
+	if advance == 0 {
+		return
+	}
+	lost := scan.scannedAt - j.lastScan.scannedAt - advance
+	keepsPace := math.Abs(scan.at-j.lastScan.at-advance) <= input.MinTimeout/2
+	j.hidFreeze = j.hidFreeze || lost > input.MinTimeout/2 && keepsPace
+	j.lastScan = scan
 }
 
 func (w *world) judge(robot int) {
@@ -117,7 +138,7 @@ func (w *world) checkEvidence(robot int) {
 		return
 	}
 	justStarted := w.now < r.firstScanAt+quickRecovery/min(1, w.pace) // one scan cannot show that it is frozen
-	age := w.server.elapsed - r.scannedAt
+	age := w.server.elapsed - r.frontScans.latest
 	if age > (oldestScan+w.active.link.usualLag)*max(1, w.pace) && !justStarted && !w.echoesAPause(robot) {
 		w.fail("the rule of r%d is clear by a scan that is %.2f s old", robot, age)
 	}
@@ -181,7 +202,7 @@ func (w *world) checkWork(robot int) {
 	}
 	mayBeLimited := w.server.elapsed-j.nearAt < restartAfter+3*period && c.velocity > 0
 	mayBeHeld := j.held || r.machine.HoldState().Holds != nil && w.now <= j.releaseAt+step
-	if mayBeLimited || mayBeHeld || w.recovering(robot) || r.state.Lack.Why != "" && w.hasNoEvidence(robot) {
+	if mayBeLimited || mayBeHeld || w.recovering(robot) || r.state.Lack.Why != "" && w.mayNeedForget(robot) {
 		j.disturbedAt = w.now
 	}
 	if c.sentAt == w.now {
@@ -196,60 +217,63 @@ func (w *world) checkWork(robot int) {
 	w.checkPause(robot)
 }
 
-// hasNoEvidence reports whether a late scanner could have sent the same messages and replies. Only
-// then may a healthy robot need a remedy.
-func (w *world) hasNoEvidence(robot int) bool {
+// mayNeedForget reports whether the manual lets a healthy robot's scanner stay late until a forget.
+func (w *world) mayNeedForget(robot int) bool {
 	hasTwoClocks := w.clocks.scanner.isOwn || w.clocks.base.isOwn
 	return slices.ContainsFunc(w.faults, func(f fault) bool {
 		switch {
 		case w.now < f.from:
 			return false
 		case f.kind == freezeClock:
-			return hasTwoClocks || w.clocks.hasGateway
+			return hasTwoClocks || w.clocks.hasGateway || w.judges[robot].hidFreeze
 		case f.kind == stepClock:
-			return w.has(lagScans, robot, f.from) || w.hidesStepBack(robot, f) || w.mayHideStepForward(robot, f)
+			return w.has(lagScans, robot, f.from) || w.maySilenceHideStep && w.wasSilentDuring(robot, f)
 		}
 		return false
 	})
 }
 
-// mayHideStepForward reports whether a scanner with its own clock stops before its stamps reach a step
-// forward, and for as long as that. One with the server's clock that returns late sends the same stamps.
-func (w *world) mayHideStepForward(robot int, forward fault) bool {
-	own := w.clocks.scanner
-	if !own.isOwn || math.Abs(own.ahead) >= forward.size/2 {
+// maxLatency is the greatest difference of clocks that the record takes for a latency.
+const maxLatency = 5
+
+// wasSilentDuring reports whether the scanner that a rule finds stale was silent when its stamps would have shown a step.
+func (w *world) wasSilentDuring(robot int, clockStep fault) bool {
+	b := w.server.bodies[robot]
+	r := w.active.robots[robot]
+	if r.state.Lack.Cause != condition.Stale {
 		return false
 	}
-	reached := forward.from + max(0, -own.ahead)
-	return w.hidesScans(robot, reached+period) && w.hidesScans(robot, reached+forward.size)
+	scans := r.rearScans
+	shownAt := clockStep.from + 2*period // one stamp may be faulty
+	if r.state.Lack.Of == b.front.Addr.String() {
+		scans = r.frontScans
+		if own := w.clocks.scanner; own.isOwn && clockStep.size > 0 {
+			shownAt = w.arrivalOf(robot, clockStep)
+			if looksLikeLatency := own.ahead < 0 && -own.ahead < min(clockStep.size/2, maxLatency); looksLikeLatency {
+				shownAt -= own.ahead
+			}
+		}
+	}
+	return slices.ContainsFunc(scans.silences, func(s silence) bool { return s.from <= shownAt && clockStep.from <= s.to })
 }
 
-func (w *world) hidesScans(robot int, now float64) bool {
-	return w.has(dropScans, robot, now) || w.has(freezeScans, robot, now)
-}
-
-// hidesStepBack reports whether a step back falls into a gap of the readings that is as long, so that no stamp
-// goes back. A reply still shows the step, unless it is an echo, or the base's clock contradicts it.
-func (w *world) hidesStepBack(robot int, back fault) bool {
-	if back.size >= -input.MinTimeout || !w.clocks.hasGateway && !w.clocks.base.isOwn {
-		return false
+// arrivalOf returns when two stamps of the odometry or the rear scanner showed a step forward to the broker.
+// In a backlog, the step looks like a recovery.
+func (w *world) arrivalOf(robot int, clockStep fault) float64 {
+	b := w.server.bodies[robot]
+	hasShown := map[*player.Device]bool{}
+	for _, m := range w.recording {
+		device := m.reading.Device
+		isInBacklog := m.at-m.sentAt > input.MinTimeout/2
+		if m.sentAt < clockStep.from || isInBacklog || device != b.base && device != b.rear {
+			continue
+		}
+		if hasShown[device] {
+			return m.at + period/2
+		}
+		hasShown[device] = true
 	}
-	from := back.from
-	for w.hidesServerClock(robot, from) {
-		from -= step
-	}
-	to := back.from
-	for w.hidesServerClock(robot, to) {
-		to += step
-	}
-	return to-from >= -back.size-2*period
-}
-
-// hidesServerClock reports whether no device with the server's clock delivers a new stamp at a time.
-func (w *world) hidesServerClock(robot int, now float64) bool {
-	hidesScans := w.scanners == 1 && w.hidesScans(robot, now)
-	hidesOdometry := w.clocks.base.isOwn || w.has(dropOdometry, robot, now)
-	return hidesScans && hidesOdometry || w.has(disconnect, -1, now)
+	return w.now
 }
 
 func (w *world) isListedAsPaused(robot int) bool {
@@ -281,6 +305,7 @@ func (w *world) checkSubscriber(robot int) {
 	j := &w.judges[robot]
 	if r.state.Blind() {
 		j.blindTime += step
+		j.wasBlind = true
 	}
 	if r.state.Proven() {
 		j.provenTime += step
@@ -299,6 +324,10 @@ func (w *world) checkSubscriber(robot int) {
 	supply := r.clients.Supply()
 	told := w.active.subscription.SupplyLack(b.name, &supply)
 	agrees := (told.Cause != "") == r.state.Blind() && (r.state.Blind() || r.notified == r.state.Holds)
+	if told.Cause != "" && j.wasBlind { // a brief fault that recurs stays reported, and can fall between two supplies
+		agrees = true
+	}
+	j.wasBlind = false
 	w.checkTold(&j.untold[0], r.state, told)
 	if r.poses == 1 { // for subscribers, a device with a single pose may report only changes
 		j.untold[1].since = w.now
@@ -313,9 +342,15 @@ func (w *world) checkSubscriber(robot int) {
 		j.wasTold = isTold
 		j.agreedAt = w.now
 	}
-	if told.Cause == condition.Filling && w.hasJustStepped() { // a subscriber's window is in reading time
-		j.agreedAt = w.now
+	if told.Cause == condition.Filling { // a subscriber's window is in reading time
+		stood := w.server.stoodTime - j.stoodTime
+		j.agreedAt = min(w.now, j.agreedAt+stood)
+		j.equalAt = min(w.now, j.equalAt+stood)
+		if w.hasJustStepped() {
+			j.agreedAt = w.now
+		}
 	}
+	j.stoodTime = w.server.stoodTime
 	if cause := r.state.Lack.Cause; cause != "" && cause != j.lastCause { // each fault must last by itself
 		j.lastCause = cause
 		j.agreedAt = w.now

@@ -55,10 +55,25 @@ var mutants = map[string][]mutanttest.Mutant{
 		{Rule: "a silent scanner does not time a restarted simulation", In: "Record.precedesRestart", From: "r.Server == SimulatedServer", To: "false"},
 		{Rule: "a silence hides no step", In: "Record.mayHide", From: "return wasSilent", To: "return false && wasSilent"},
 		{Rule: "a clock that froze alone has a remedy", In: "Record.RoundTrip", From: "r.compareStragglers(newest, upToDate)", To: ""},
-		{Rule: "an echo excuses no real robot", In: "Record.showsLostTime", From: "return false", To: "return true"},
+		{Rule: "an echo excuses no real robot", In: "Record.RoundTrip", From: "|| r.repliesLackClock()", To: "|| r.repliesLackClock() && !r.Echoing"},
 		{Rule: "a late scanner stays in doubt", In: "Record.showsLostTime", From: "<= r.doubtedAt", To: "<= r.doubtedAt && r.doubtsEchoes()"},
 		{Rule: "an echo of a frozen scan is no pause", In: "Record.doubtsEchoes", From: "|| isFrozen", To: "|| isFrozen && false"},
 		{Rule: "a step that a scanner outlasts is not its own", In: "Record.followSteps", From: "&& wasUnseen", To: "&& (true || wasUnseen)"},
+		{Rule: "a scanner's clock outlasts a freeze", In: "Record.unshownLoss", From: "!in.lacksFreeze", To: "true"},
+		{Rule: "a repeated scan shows no freeze", In: "Record.showsFreeze", From: "stamp == r.frozenClock ||", To: "true ||"},
+		{Rule: "dropped scans show no freeze", In: "Record.showsFreeze", From: "&& breaksPace", To: "&& (true || breaksPace)"},
+		{Rule: "a stall hides no other clock", In: "Record.excuseLoss", From: "r.noteMissedFreeze()", To: ""},
+		{Rule: "a scanner ahead of its server has another clock", In: "Record.noteMissedFreeze", From: "if isAhead ||", To: "if false && isAhead ||"},
+		{Rule: "a leap during a freeze has a remedy", In: "Input.isLateByFreeze", From: "if hasLeapt ||", To: "if false && hasLeapt ||"},
+		{Rule: "an excuse does not lie ahead", In: "Record.excuseLoss", From: "max(taken, r.now.running)", To: "math.Inf(1)"},
+		{Rule: "a silent input shares no delay", In: "Record.shareDelay", From: "!isOvertaken", To: "(true || isOvertaken)"},
+		{Rule: "a leap in a burst may be a recovery", In: "Record.followSteps", From: " || in.inBurst", To: ""},
+		{Rule: "a shared backlog shows the distance of a peer", In: "Record.followPeer", From: "if sharesBacklog &&", To: "if false && sharesBacklog &&"},
+		{Rule: "a recovery at a step has a remedy", In: "Record.followSteps", From: "|| mayHaveRecovered", To: "|| false && mayHaveRecovered"},
+		{Rule: "a peer's step back ends no delay", In: "Record.followPeer", From: "(in.awaitsStepBack ||", To: "(false ||"},
+		{Rule: "a delay by the peer's distance has a remedy", In: "Record.followPeer", From: "|| usualLagByPeer <", To: "|| false && usualLagByPeer <"},
+		{Rule: "a missed freeze ends no backlog", In: "Record.measureAcrossSteps", From: "if r.missedLoss(in)", To: "if false"},
+		{Rule: "a later silence hides no step", In: "clockStep.mayFollow", From: "if s.byReply", To: "if true"},
 		{Rule: "a reconnect excuses no backlog in the server", In: "Record.front", From: "case in.inherited:", To: "case false:"},
 	},
 	"../../../drive/holds": {
@@ -106,6 +121,8 @@ func TestMutantsFit(t *testing.T) {
 
 func TestMutants(t *testing.T) {
 	for dir, some := range mutants {
-		mutanttest.Hunt(t, dir, some, mutanttest.Tests{Run: "^Test(HardSchedules|Schedules)$"})
+		mutanttest.Hunt(t, dir, some,
+			mutanttest.Tests{Package: "../../../drive/holds", Run: "^TestReleaseEndsNoLaterHold$"},
+			mutanttest.Tests{Run: "^Test(HardSchedules|Schedules)$"})
 	}
 }

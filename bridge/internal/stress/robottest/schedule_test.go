@@ -68,6 +68,10 @@ type schedule struct {
 	clocks    clocks
 	rules     [2][]config.Rule
 	faults    []fault
+
+	// maySilenceHideStep lets a scanner that was silent during a step need a forget, as the manual does. Most
+	// recover by themselves, which the hard schedules without it require.
+	maySilenceHideStep bool
 }
 
 // kind biases schedules toward some faults.
@@ -133,6 +137,7 @@ func drawRules(random *rand.Rand) []config.Rule {
 func draw(k kind, seed uint64) *schedule {
 	random := rand.New(rand.NewPCG(seed, 1))
 	s := &schedule{seed: seed, robots: 1 + random.IntN(2), simulated: k.simulated, pace: 1, streams: random.IntN(3) > 0}
+	s.maySilenceHideStep = true
 	s.scanners = 1 + random.IntN(2)
 	if k.simulated {
 		s.pace = pick(random, 1, 1, 0.4, 2)

@@ -32,6 +32,8 @@ type body struct {
 
 	scans, poses []sample // that the drivers of front and base have not sent yet
 	last         sample   // scan that was sent
+
+	sentScanAt, sentPoseAt float64 // the stamps of the latest that left the server
 }
 
 // sample is a reading, and the robots' time at which it was taken.
@@ -64,6 +66,8 @@ type server struct {
 	elapsed     float64 // s of the robots' time
 	offset      float64 // of their clock
 	lastStamp   float64 // of the latest message
+	readingTime float64 // the highest stamp of a round since the clock was reset
+	stoodTime   float64 // s in which that has not advanced
 	readings    int     // rounds so far
 	alone       float64 // s without an active broker
 	isStill     bool    // it has made no step since a pause began
@@ -162,9 +166,19 @@ func (v *server) advance(now float64, commanded bool) {
 	}
 	v.readings++
 	v.isStill = false
+	v.advanceReadingTime()
 	for i := range v.bodies {
 		v.sense(i, now)
 	}
+}
+
+// advanceReadingTime follows the manual: a reading that is up to 1 s before the highest stamp counts at that stamp.
+func (v *server) advanceReadingTime() {
+	if behind := v.readingTime - v.stamp(); 0 <= behind && behind <= 1 {
+		v.stoodTime += period
+		return
+	}
+	v.readingTime = v.stamp()
 }
 
 func (v *server) stamp() float64 { return math.Round(v.clock()*1e6) / 1e6 }
@@ -193,6 +207,7 @@ func (v *server) sense(robot int, now float64) {
 	b.poses = append(b.poses, sample{player.Reading{Device: b.base, Subtype: iface.DataPosition2DState, Time: v.stampOf(b, b.base), Payload: state}, v.elapsed})
 	for _, pose := range v.takeDue(&b.poses, lagOdometry, robot, now) {
 		if !v.has(dropOdometry, robot, now) {
+			b.sentPoseAt = pose.Time
 			v.send(robot, pose.Reading, now)
 		}
 	}
@@ -209,6 +224,7 @@ func (v *server) sense(robot int, now float64) {
 			b.last = scan
 		}
 		if !v.has(dropScans, robot, now) && !v.has(loseScanner, robot, now) {
+			b.sentScanAt = b.last.Time
 			v.send(robot, b.last.Reading, now)
 		}
 	}
@@ -232,7 +248,7 @@ func (v *server) takeDue(queue *[]sample, lagKind faultKind, robot int, now floa
 func (v *server) send(robot int, reading player.Reading, now float64) {
 	v.lastStamp = reading.Time
 	for _, l := range v.links {
-		l.put(message{robot: robot, reading: reading, scannedAt: v.bodies[robot].last.takenAt}, now)
+		l.put(message{robot: robot, reading: reading, sentAt: v.elapsed, scannedAt: v.bodies[robot].last.takenAt}, now)
 	}
 }
 
@@ -241,7 +257,8 @@ type message struct {
 	robot     int
 	reading   player.Reading
 	askedAt   float64
-	scannedAt float64 // of the front scanner's latest reading, in the robots' time
+	sentAt    float64 // in the robots' time
+	scannedAt float64 // likewise, of the front scanner's latest reading
 	clock     float64
 	due       float64
 }

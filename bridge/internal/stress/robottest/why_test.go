@@ -43,13 +43,13 @@ func (w *world) factsAtRest(robot int) explain.Facts {
 	return facts
 }
 
-// echoesAPause reports whether a robot's only scanner and its odometry have stopped at the same
-// step behind a gateway. The gateway then sends the same as for a paused simulator.
+// echoesAPause reports whether a robot's only scanner and its odometry have stopped within one step
+// behind a gateway. The gateway then sends the same as for a simulator that is paused between their readings.
 func (w *world) echoesAPause(robot int) bool {
 	lastStep := w.now - period/w.pace - step // a sensor that returns sends at the next one
-	scans, lacksScans := w.current(dropScans, robot, lastStep)
-	poses, lacksPoses := w.current(dropOdometry, robot, lastStep)
-	stopTogether := lacksScans && lacksPoses && math.Abs(scans.from-poses.from)*w.pace < period
+	b := w.server.bodies[robot]
+	areSilent := w.has(dropScans, robot, lastStep) && w.has(dropOdometry, robot, lastStep)
+	stopTogether := areSilent && math.Abs(b.sentScanAt-b.sentPoseAt) < 1.5*period
 	return w.simulated && w.clocks.hasGateway && !w.server.twoScanners && stopTogether
 }
 

@@ -225,7 +225,7 @@ func (b *Reporter) Summary(c api.ClientInfo, id string) (s *blind.Summary) {
 var (
 	blindSubscriptions = metric.NewFamily("callboard_blind_subscriptions", "Subscriptions of connected clients that lack an input of at least one robot.")
 	blindRobots        = metric.NewFamily("callboard_blind_robots", "Robots that lack an input, counted once for each such subscription, by cause.", "cause")
-	blindCauses        = []condition.Cause{condition.Away, condition.Failed, condition.NoDevice, condition.NoPose, condition.NoReading, condition.OtherRobot, condition.Silent}
+	blindCauses        = []condition.Cause{condition.Away, condition.Failed, condition.NoDevice, condition.NoPose, condition.NoReading, condition.OtherRobot, condition.Resetting, condition.Silent}
 )
 
 // Measure adds the metrics of blindness.

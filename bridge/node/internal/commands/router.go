@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"callboard/bridge/clientapi"
+	"callboard/bridge/drive/reset"
 	"callboard/bridge/node/internal/listing"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/node/internal/standing"
@@ -26,7 +27,7 @@ type Config struct {
 	Robots  LocalRobots
 
 	FleetRobots func() []string // nil: none
-	AllRobots   func(context.Context, clientapi.Grant) ([]listing.Robot, error)
+	AllRobots   func(context.Context, clientapi.Grant) (all []listing.Robot, unlisted []api.BrokerID, err error)
 	Confirm     func(context.Context) error // waits until a pair has stored all answers
 }
 
@@ -35,6 +36,7 @@ type LocalRobots interface {
 	Reads(robot string) bool
 	Commandable() []string
 	Command(context.Context, protocol.Command) (any, error)
+	Reset(ctx context.Context, step reset.Step, stop func(ctx context.Context, robot string) error) (reset.Report, error)
 }
 
 // Router delivers commands to local robots, and forwards the others.
@@ -49,14 +51,19 @@ type question struct {
 	peers.Scope
 }
 
-// New registers the question "command".
+// New registers the questions "command" and "reset".
 func New(c Config) *Router {
 	rt := &Router{Config: c}
 	peers.Handle(c.Network, "command", rt.answer)
+	peers.Handle(c.Network, "reset", rt.answerReset)
 	return rt
 }
 
 func (rt *Router) answer(ctx context.Context, q *question) ([]byte, error) {
+	if q.Command.Name == protocol.CommandReset { // a broker of 0.8 has forwarded it
+		result, err := rt.commandReset(ctx, clientapi.Grant{Robots: q.Robots}, &q.Command)
+		return protocol.Object(result), err
+	}
 	if !q.Command.HasPattern() {
 		result, err := rt.deliverNamed(ctx, &q.Command)
 		return protocol.Object(result), err
@@ -74,6 +81,9 @@ func (rt *Router) answer(ctx context.Context, q *question) ([]byte, error) {
 func (rt *Router) Command(ctx context.Context, grant clientapi.Grant, m protocol.Command) (any, error) {
 	e := rt.wrap(ctx, m)
 	rt.acceptOnce(grant, e)
+	if m.Name == protocol.CommandReset {
+		return rt.commandReset(ctx, grant, e)
+	}
 	if m.HasPattern() {
 		return rt.commandPattern(ctx, grant, e)
 	}

@@ -56,7 +56,7 @@ type Broker struct {
 	Subscriptions int                  `json:"subscriptions"`
 	Waiting       int                  `json:"waiting"` // notifications not acknowledged
 	Bytes         int64                `json:"bytes"`   // of them
-	Lost          uint64               `json:"lost"`    // numbers that became a gap here
+	Lost          uint64               `json:"lost"`    // numbers in gaps that were sent or wait here
 	Memory        int64                `json:"memory"`  // bytes of inboxes, sessions, sets and connections, about
 	MemoryLimit   int64                `json:"memory_limit"`
 	Disk          int64                `json:"disk"` // bytes of what of them is stored, about
@@ -413,9 +413,7 @@ func (l *Lists) listBroker(ctx context.Context, grant clientapi.Grant) (Broker, 
 		for _, gaveWay := range stats.GaveWay {
 			b.GaveWay += gaveWay
 		}
-		for _, lost := range stats.LostBy() {
-			b.Lost += lost
-		}
+		b.Lost = stats.Lost.Sum() + stats.Unreported
 	} else {
 		b.RouteCount = len(routes)
 		b.count(clients)

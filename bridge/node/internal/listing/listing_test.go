@@ -15,7 +15,7 @@ func TestAnswersOtherBrokers(t *testing.T) {
 	scope := peers.Scope{List: "robots", Robots: []string{"r*"}, Queues: []string{"q"}, Token: "t"}
 	peerstest.ExpectAnswer(t, network, scope, `{"list":"robots","robots":["r*"],"queues":["q"],"token":"t"}`, `"robot":"r0"`)
 	peerstest.ExpectAnswer(t, network, planQuestion{Plan: "hall"}, `{"plan":"hall","robots":null}`, "hall")
-	if seen, err := lists.AllRobots(t.Context(), clientapi.Grant{Robots: []string{"other"}}); err != nil || len(seen) > 0 {
+	if seen, _, err := lists.AllRobots(t.Context(), clientapi.Grant{Robots: []string{"other"}}); err != nil || len(seen) > 0 {
 		t.Errorf("a token for another robot sees %v (%v)", seen, err)
 	}
 }

@@ -62,12 +62,12 @@ func New(c Config) *Lists {
 }
 
 // AllRobots returns the robots of the network that a grant covers.
-func (l *Lists) AllRobots(ctx context.Context, grant clientapi.Grant) (all []Robot, err error) {
-	list, _, err := l.wholeRobots(ctx, grant)
+func (l *Lists) AllRobots(ctx context.Context, grant clientapi.Grant) (all []Robot, unlisted []api.BrokerID, err error) {
+	list, unlisted, err := l.wholeRobots(ctx, grant)
 	for _, robot := range list {
 		all = append(all, robot.value)
 	}
-	return all, err
+	return all, unlisted, err
 }
 
 // Elsewhere asks all brokers in reach for a list of theirs. Of those that

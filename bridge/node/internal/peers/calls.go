@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"time"
 
+	"callboard/bridge/drive/expiry"
+	"callboard/bridge/drive/sender"
 	"callboard/bridge/link/sendqueue"
 	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
@@ -138,7 +140,7 @@ func (n *Network) Asked(a *api.Asked) {
 	})
 }
 
-// admits reports whether there is room for a question. Holds and patterns have a reserve.
+// admits reports whether there is room for a question. Holds and patterns that start no motion have a reserve.
 func admits(pending int, body []byte) bool {
 	if pending <= MaxAnswering {
 		return true
@@ -147,5 +149,6 @@ func admits(pending int, body []byte) bool {
 	if pending > MaxAnswering+holdReserve || json.Unmarshal(body, &q) != nil {
 		return false
 	}
-	return q.Command.Name == protocol.CommandHold || q.Command.HasPattern()
+	isMotion := q.Command.Name == "velocity" && !expiry.MotionOf(sender.Sender{}, q.Command).Halts()
+	return q.Command.Name == protocol.CommandHold || q.Command.HasPattern() && !isMotion
 }

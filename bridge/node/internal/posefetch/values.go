@@ -68,7 +68,7 @@ func (f *fetcher) askFor(arguments poses.Arguments) {
 
 func (f *fetcher) noteSubscribed(m *protocol.Subscribed) {
 	f.unsettled--
-	f.noRegistry = m.Warning == overlay.RegistryUnreachable
+	f.noRegistry = m.Warning == overlay.RegistryUnreachable || m.Warning == overlay.RegistryLate || m.Warning == overlay.RegistrySubstituted
 	f.reportUnheard()
 }
 

@@ -38,6 +38,14 @@ func (in *install) missing() (n int) {
 	return n
 }
 
+// onlyAddsTo reports whether the change leaves every member of a set as it is. The set may be nil.
+func (in *install) onlyAddsTo(s *set) bool {
+	if s == nil || in.ends || in.Whole || len(in.Drop) > 0 {
+		return false
+	}
+	return !slices.ContainsFunc(in.Put, func(sub *api.Subscription) bool { return smallmap.Get(&s.members, sub.ID) != nil })
+}
+
 // initialPrograms returns the subscriptions that begin with the latest readings.
 func initialPrograms(changes []*install) (initial []*subscribe.Subscription) {
 	for _, in := range changes {
@@ -90,14 +98,17 @@ const maxInitialReadings = 500
 
 // primedTogether returns how many of the first changes stay within maxInitialReadings, and at least one.
 // Each key gets a robot's reading once, however many of its subscriptions match.
-func primedTogether(changes []*install, robots int) int {
-	keys := map[api.Handle]bool{}
+func primedTogether(changes []*install, fleet int) int {
+	readings := map[api.Handle]int{} // by key
+	total := 0
 	for n, in := range changes {
-		if keys[in.Handle] || len(initialPrograms(changes[n:n+1])) == 0 {
+		more := min(robots.CountPrimed(initialPrograms(changes[n:n+1]), fleet), fleet-readings[in.Handle])
+		if more == 0 {
 			continue
 		}
-		keys[in.Handle] = true
-		if len(keys) > 1 && len(keys)*robots > maxInitialReadings {
+		readings[in.Handle] += more
+		total += more
+		if len(readings) > 1 && total > maxInitialReadings {
 			return n
 		}
 	}
@@ -162,10 +173,16 @@ func (i *installer) reachMarker(in *install) {
 // by which set a reading of that version was tested. Installed goes to the queue's
 // end: behind all readings that were tested before. It returns false if ctx has ended.
 func (i *installer) install(ctx context.Context, some []*install) bool {
+	mayBeCheaper := map[subscribe.Key]bool{}
+	for _, in := range some {
+		if !in.onlyAddsTo(i.sets[in.Handle]) {
+			mayBeCheaper[subscribe.Key(in.Handle)] = true
+		}
+	}
 	newest, edits := i.change(some)
 	change := i.shared.Matcher.PrepareEdits(edits)
 	for key := range edits {
-		i.robots.Installing(key)
+		i.robots.Installing(key, mayBeCheaper[key])
 	}
 	if !i.publish(ctx, change, newest, some) {
 		return false

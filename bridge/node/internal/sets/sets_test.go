@@ -5,6 +5,7 @@ import (
 
 	"callboard/bridge/node/internal/peers/peerstest"
 	"callboard/bridge/overlay/api"
+	"callboard/internal/smallmap"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 )
@@ -17,6 +18,29 @@ func TestSetAt(t *testing.T) {
 	for version, want := range map[uint64]uint64{5: 1, 10: 1, 19: 1, 20: 2, 21: 3, 99: 3} {
 		if got := s.by(version); got != want {
 			t.Errorf("a reading tested by version %d belongs to set %d, expected %d", version, got, want)
+		}
+	}
+}
+
+func TestOnlyAdditions(t *testing.T) {
+	named := func(id string) *api.Subscription {
+		return &api.Subscription{Subscription: protocol.Subscription{ID: id}}
+	}
+	var present set
+	smallmap.Put(&present.members, "old", new(subscribe.Subscription))
+	added := []*api.Subscription{named("new")}
+	for name, test := range map[string]struct {
+		change   api.Install
+		onlyAdds bool
+	}{
+		"an addition":   {api.Install{Put: added}, true},
+		"a replacement": {api.Install{Put: []*api.Subscription{named("new"), named("old")}}, false},
+		"an end":        {api.Install{Put: added, Drop: []string{"old"}}, false},
+		"a whole set":   {api.Install{Put: added, Whole: true}, false},
+	} {
+		in := install{Install: &test.change}
+		if got := in.onlyAddsTo(&present); got != test.onlyAdds {
+			t.Errorf("%s only adds: %v", name, got)
 		}
 	}
 }
@@ -45,8 +69,9 @@ func TestRestoredSetIsCompiledAndInstalled(t *testing.T) {
 
 func TestFewClientsArePrimedTogether(t *testing.T) {
 	_, matcher := peerstest.Robots(t)
+	var selected []string
 	changesOf := func(trigger string, keys ...api.Handle) (changes []*install) {
-		program, problem := matcher.Compile(protocol.Subscription{ID: "near", Condition: "laser.min < 1", Trigger: trigger})
+		program, problem := matcher.Compile(protocol.Subscription{ID: "near", Condition: "laser.min < 1", Trigger: trigger, Robots: selected})
 		if problem != nil {
 			t.Fatal(problem)
 		}
@@ -67,5 +92,9 @@ func TestFewClientsArePrimedTogether(t *testing.T) {
 		if got := primedTogether(c.changes, c.robots); got != c.want {
 			t.Errorf("%s: %d changes go together, want %d", name, got, c.want)
 		}
+	}
+	selected = []string{"r0"}
+	if got := primedTogether(changesOf(protocol.TriggerChange, 1, 2, 3, 4), 5000); got != 4 {
+		t.Errorf("%d clients of one robot each go together, want 4", got)
 	}
 }

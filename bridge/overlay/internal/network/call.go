@@ -63,11 +63,15 @@ func (b *Network) unreachable(number uint64, c *waitingCall) {
 	delete(b.calls.waiting, number)
 	answer := &api.Answered{Call: number, Code: protocol.Unavailable}
 	if c.passesOn {
-		answer.Message = "the registry at broker " + string(c.to) + " is unreachable, and the robot's broker is unknown"
+		answer.Message = registryUnreachable(c.to)
 	} else {
 		answer.From, answer.Message = c.to, "broker "+string(c.to)+" is unreachable"
 	}
 	b.Put(answer)
+}
+
+func registryUnreachable(id api.BrokerID) string {
+	return "the registry at broker " + string(id) + " is unreachable, and the robot's broker is unknown"
 }
 
 // onCall takes a question of another broker; the registry passes on what is
@@ -75,7 +79,11 @@ func (b *Network) unreachable(number uint64, c *waitingCall) {
 func (b *Network) onCall(from api.BrokerID, m *api.Call) {
 	if m.Registry {
 		at, known := b.registry.ReaderOf(m.Robot)
+		absent := b.registry.AbsentRegistry()
 		switch {
+		case !known && absent != "":
+			b.Route(from, &api.CallAnswer{Number: m.Number, Code: protocol.Unavailable, Message: registryUnreachable(absent)})
+			return
 		case !known:
 			return
 		case at == "":

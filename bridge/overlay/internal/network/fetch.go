@@ -54,6 +54,9 @@ func (b *Network) onFetch(from api.BrokerID, m *api.FetchMessage) {
 		return
 	}
 	items := b.edge.HandOver(m.Key, m.Epoch, m.Num) // F2
+	if m.IsForSource() && len(items) > 1 {
+		items = items[len(items)-1:] // its number shows the source a store that was rolled back
+	}
 	b.DropRoute(m.Key)
 	b.Replay(from, m.Key, items)
 	b.fetches[m.Key] = append(b.fetches[m.Key], &fetch{id: m.ID, epoch: m.Epoch, back: from, done: true})

@@ -31,7 +31,7 @@ func (b *Network) namedRegistry() (lowest api.BrokerID) {
 }
 
 // forgetNamed drops the choices of neighbours that have been forgotten. Until then they count:
-// no other registry knows their robots, so it would report them as nonexistent instead of unreachable.
+// no other registry knows their robots, so its substitute must not report them as nonexistent.
 func (b *Network) forgetNamed() {
 	before := b.namedRegistry()
 	maps.DeleteFunc(b.named, func(neighbour, _ api.BrokerID) bool {

@@ -48,6 +48,7 @@ type Registry interface {
 	WhereIs(robot string) (to api.BrokerID, passesOn bool)
 	AnsweredFrom(robot string, from api.BrokerID, found bool) (elsewhere bool)
 	ReaderOf(robot string) (at api.BrokerID, known bool)
+	AbsentRegistry() api.BrokerID
 }
 
 // Tasks is what other brokers say of tasks, or this one.

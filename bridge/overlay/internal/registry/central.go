@@ -52,6 +52,9 @@ func (b *Central) Away() bool {
 	return !b.isHere() && (b.heard+3*api.Instant(b.Config.Heartbeat) <= b.Now() || !b.network.Reaches(b.holder))
 }
 
+// Reachable reports whether links lead to the registry.
+func (b *Central) Reachable() bool { return b.isHere() || b.network.Reaches(b.holder) }
+
 // SendLookup sends an edge's question to the registry (G1).
 func (b *Central) SendLookup(m *api.Lookup) { b.network.Route(b.holder, m) }
 
@@ -158,10 +161,11 @@ func (b *Central) AnsweredFrom(robot string, from api.BrokerID, found bool) (els
 }
 
 // ReaderOf returns the broker that has a robot's name, "" if none has; if the
-// registry is here, or this broker is a spare that knows the robot.
+// registry is here, or this broker is a spare or substitute that knows the robot.
 func (b *Central) ReaderOf(robot string) (at api.BrokerID, known bool) {
 	at = b.held.holders[robot]
-	return at, b.isHere() || b.serves() && at != ""
+	knowsAll := b.isHere() && b.held.absent == ""
+	return at, knowsAll || b.serves() && at != ""
 }
 
 // Pass does what a period asks for.

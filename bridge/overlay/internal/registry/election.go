@@ -22,6 +22,11 @@ func (b *Central) Rerouted() {
 		return !s.Elects || !b.network.Reaches(s.Broker)
 	})
 	holder := elect(b.Config.ID, states)
+	var absent api.BrokerID
+	if holder != b.Config.ID && !b.network.Reaches(holder) {
+		absent = holder
+		holder = lowestElector(b.Config.ID, states)
+	}
 	informed := b.keepers()
 	hasChanged := holder != b.holder
 	if hasChanged {
@@ -31,6 +36,7 @@ func (b *Central) Rerouted() {
 	}
 	maps.DeleteFunc(b.lostHolders, func(id api.BrokerID, _ api.Instant) bool { return !b.isLost(id) })
 	b.assignRoles(states)
+	b.held.substituteFor(absent)
 	for _, id := range b.keepers() {
 		isNew := !slices.Contains(informed, id) || id == holder && hasChanged
 		if isNew && b.Networked() {
@@ -93,9 +99,7 @@ func (b *Flooded) MayLackClients() bool { return false }
 // A configured registry wins, because the brokers that name it cannot follow another.
 func elect(self api.BrokerID, states []api.LinkState) api.BrokerID {
 	var namedElector, named api.BrokerID
-	lowest := self
 	for _, s := range states {
-		lowest = min(lowest, s.Broker)
 		if s.Named == s.Broker && (namedElector == "" || s.Broker == self) {
 			namedElector = s.Broker
 		}
@@ -103,8 +107,52 @@ func elect(self api.BrokerID, states []api.LinkState) api.BrokerID {
 			named = s.Named
 		}
 	}
-	return cmp.Or(namedElector, named, lowest)
+	return cmp.Or(namedElector, named, lowestElector(self, states))
 }
+
+func lowestElector(self api.BrokerID, states []api.LinkState) api.BrokerID {
+	if len(states) == 0 {
+		return self
+	}
+	return min(self, states[0].Broker)
+}
+
+// substituteFor notes the named registry that is unreachable, or "". The brokers that name it have not
+// registered here, so their robots are unknown.
+func (b *registry) substituteFor(absent api.BrokerID) {
+	if absent == b.absent {
+		return
+	}
+	b.absent = absent
+	names := map[string]bool{}
+	for name := range b.claims { // order decides nothing
+		names[name] = true
+	}
+	b.holdAll(names, "")
+	for _, id := range base.SortedKeys(b.brokers) {
+		b.refuse(id)
+	}
+}
+
+// mayBelongToUnknown reports whether the absent registry may have given a name to a broker that is
+// unknown here, because each known broker with that name was refused it.
+func (b *registry) mayBelongToUnknown(name string) bool {
+	if b.absent == "" {
+		return false
+	}
+	for _, all := range b.robots { // any one: order decides nothing
+		if one := all[name]; one != nil && !one.Refused {
+			return false
+		}
+	}
+	return true
+}
+
+// AbsentRegistry returns the named registry that an elected one substitutes for, or "".
+func (b *Central) AbsentRegistry() api.BrokerID { return b.held.absent }
+
+// AbsentRegistry returns "": each broker holds the registry.
+func (b *Flooded) AbsentRegistry() api.BrokerID { return "" }
 
 // Holder returns the broker that holds the registry.
 func (b *Central) Holder() api.BrokerID { return b.holder }

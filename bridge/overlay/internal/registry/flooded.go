@@ -193,3 +193,6 @@ func (b *Flooded) Take(api.BrokerID, api.RegistryMessage) {}
 
 // Away reports that the registry is never out of reach.
 func (b *Flooded) Away() bool { return false }
+
+// Reachable reports true: each broker has its own copy.
+func (b *Flooded) Reachable() bool { return true }

@@ -60,6 +60,10 @@ func (b *registry) holdAll(names map[string]bool, also api.BrokerID) {
 // hold gives a name to a broker of the top rank: the one that has it, as long as it
 // advertises it; else the lowest that was not refused it; else, after a while, the lowest.
 func (b *registry) hold(name string, settled bool) {
+	if b.mayBelongToUnknown(name) {
+		delete(b.holders, name)
+		return
+	}
 	if b.Config.ElectsRegistry && b.claims[name] > 0 { // holder and spares must agree, so the oldest claim wins (D4)
 		b.holders[name] = b.holderOf(name, b.holders[name])
 		return

@@ -25,6 +25,7 @@ type registry struct {
 	oldest  api.Instant             // no client was last heard of before it
 
 	servedElsewhere map[api.BrokerID]bool // brokers that have elected another holder, and ignore this one's refusals
+	absent          api.BrokerID          // see substituteFor
 }
 
 // clientWith returns the word of the client that has an id; "" if it is not known.
@@ -284,7 +285,7 @@ func (b *registry) takeWants(w *whereabouts, c *api.ClientLookup) {
 
 // answerLookup adds what an edge asks for beside source brokers.
 func (b *registry) answerLookup(c *api.ClientLookup, w *whereabouts, one *api.ClientSources) {
-	if !w.known {
+	if !w.known || b.absent != "" { // a robot that is unknown here may match
 		return
 	}
 	for _, id := range c.Ask {

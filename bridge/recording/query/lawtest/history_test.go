@@ -3,6 +3,7 @@ package lawtest
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"regexp"
 	"slices"
 	"testing"
@@ -39,6 +40,10 @@ func expectNoOpposite(x example, whole trace, q question, partial trace, from in
 	q.trigger = oneOf(x.random, protocol.TriggerEvery, protocol.TriggerRising, protocol.TriggerChange)
 	want := ask(x, question{condition: q.condition, onlyWatches: true}, whole)
 	got := ask(x, q, partial)
+	if q.outage != (outage{}) && x.condition.mentions("avg_over") { // other robots have only a gap, which a mean tolerates
+		maps.DeleteFunc(want.changes, func(robot string, _ []change) bool { return robot != "r0" })
+		got.notifications = slices.DeleteFunc(got.notifications, func(n notification) bool { return n.robot != "r0" })
+	}
 	expectNone(x, fmt.Sprint(q), difference(want, got, from, 0, areOpposite))
 	for _, n := range got.notifications {
 		isSame := func(w notification) bool { return w.robot == n.robot && w.time == n.time }

@@ -136,3 +136,14 @@ func TestLimitResumesAfterInvalidBeams(t *testing.T) {
 	expectStates(t, question{condition: "elapsed(laser.min < 1) < 2"}, readings, settled,
 		change{settled, isClear}, change{gapStart + step, isBlind}, change{gapEnd, isClear})
 }
+
+// The valid samples bound a minimum only from above: an invalid beam may have missed something nearer.
+func TestInvalidBeamsLeaveAMinimumOpenBelow(t *testing.T) {
+	readings := withDeadScans(steady("r0", laser, start, end, step, scan(1.5)), laser)
+	const lastInvalidLeaves = gapEnd + 2000
+	for _, condition := range []string{"abs(min_over(laser.min, 2) - 1.5) > 0.5", "abs(min_over(laser.min - 1.5, 2)) > 0.5", "abs(max_over(-laser.min, 2) + 1.5) > 0.5"} {
+		expectStates(t, question{condition: condition}, readings, gapEnd, change{gapEnd, isBlind}, change{lastInvalidLeaves, isClear})
+	}
+	expectStates(t, question{condition: "min_over(laser.min, 2) > 2"}, readings, gapEnd, change{gapEnd, isClear})
+	expectStates(t, question{condition: "1 / min_over(laser.min, 2) < 0.5"}, readings, gapEnd, change{gapEnd, isClear})
+}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"math"
+	"math/rand/v2"
 	"slices"
 	"testing"
 
@@ -96,6 +97,18 @@ func TestRangeIsTheWholeQueryCut(t *testing.T) {
 	}
 }
 
+// A recording's ticks are tested long after their readings, when the scanner has returned from its gap.
+func TestLateTicksKnowThatAScanNeverCame(t *testing.T) {
+	const window = "historically(sonar.min < 100 && age(laser) > 0.05, 0.3)"
+	readings := randomTrace(rand.New(rand.NewPCG(1, 1)), 2, streams, stepped).without(func(r reading) bool { return inGap(r, laser) })
+	for _, condition := range []string{window, window + ` && other("r1", position.speed > -1)`} {
+		found := searchRange(t, question{condition: condition}, readings, nil, nil)
+		if want := [][2]int{{gapStart + 400, gapEnd}}; !slices.Equal(found.episodes, want) {
+			t.Errorf("%s: episodes %v, want %v", condition, found.episodes, want)
+		}
+	}
+}
+
 func checkRange(x example) {
 	q := question{condition: x.condition.String(), trigger: oneOf(x.random, triggers...), wait: oneOf(x.random, 0, 0, 0.3)}
 	readings := x.readings.without(func(r reading) bool { return inGap(r, laser) })
@@ -137,5 +150,26 @@ func checkRange(x example) {
 	upTo := func(time int) float64 { return blindSeconds(searchRange(x, q, readings, nil, seconds(time)).never) }
 	if want := upTo(to) - upTo(from); math.Abs(blindSeconds(got.never)-want) > 0.201 { // each end of a range counts a step
 		x.Fatalf("%s: blind for %v, want %g s", asked, got.never.Coverage.Blind, want)
+	}
+}
+
+// The scanner and the sonar always agree, and share a clock that is not the odometry's.
+func TestLateTicksSampleWholeStepsOfAnotherClock(t *testing.T) {
+	const condition = "once(abs(laser.min - sonar.min) > 0.5, 0.3) && nearest.distance < 9"
+	for _, ahead := range []int{0, 300, 5000, -300, -5000} {
+		readings := joined(
+			steady("r0", base, start, end, step, value{}),
+			steady("r1", base, start, end, step, value{x: 1}),
+			steady("r0", laser, start, end, step, value{}),
+			steady("r0", sonar, start, end, step, value{}),
+		).changed(func(r *reading) {
+			if r.sensor != base {
+				r.value = scan(float32(1 + r.time/2000%2*2))
+				r.time += ahead
+			}
+		})
+		if found := searchRange(t, question{condition: condition}, readings, nil, nil); found.episodes != nil {
+			t.Errorf("%d ms ahead: episodes %v", ahead, found.episodes)
+		}
 	}
 }

@@ -1,0 +1,2 @@
+// Package resets tests the command reset on whole brokers.
+package resets
