@@ -24,7 +24,7 @@ import (
 
 // spoken are a broker's messages with all fields; $ stands for a source that is new.
 var spoken = []string{
-	`{"op":"notify","source":"$","seq":3,"skipped":2,"robot":"r0","interface":"laser","index":1,"time":1.5,"subscriptions":[{"id":"near","state":true,"values":{"x":1}}],"reading":{"min":1}}`,
+	`{"op":"notify","source":"$","seq":3,"skipped":2,"robot":"r0","interface":"laser","index":1,"time":1.5,"trial":2,"subscriptions":[{"id":"near","state":true,"values":{"x":1}}],"reading":{"min":1}}`,
 	`{"op":"notify","source":"$","seq":1,"robot":"r0","interface":"laser","index":0,"time":1.5,"subscriptions":[{"id":"near"},{"id":"other"}]}`,
 	`{"op":"gap","source":"$","from":1,"to":4,"why":"full"}`,
 	`{"op":"gap","source":"$","from":1,"why":"lost","next":"n"}`,
@@ -180,7 +180,7 @@ func spoil(random *rand.Rand, b []byte) []byte {
 // told returns what a driver prints of an event, without what is of one library: how
 // it has fields that are left out or that nobody knows, and the words of a reason.
 func told(m object) object {
-	keep(m, "event", "id", "code", "ended", "position", "source", "seq", "skipped", "robot", "interface", "index", "time", "subscriptions", "reading",
+	keep(m, "event", "id", "code", "ended", "position", "source", "seq", "skipped", "robot", "interface", "index", "time", "trial", "subscriptions", "reading",
 		"from", "to", "next", "why", "device", "state", "lost", "since", "sources", "robots", "warning")
 	if matches, is := m["subscriptions"].([]any); is {
 		for _, one := range matches {

@@ -36,6 +36,8 @@ type broker struct {
 	asked   requests
 	conn    *peer // that the script speaks over
 	last    *request
+
+	ignoresClose bool // it neither answers a close frame nor closes the socket
 }
 
 // request is an HTTP request that the script has not dealt with yet.
@@ -191,6 +193,9 @@ func (b *broker) accept(subprotocol string) error {
 			upgradeErr = err
 			return
 		}
+		if b.ignoresClose {
+			socket.SetCloseHandler(func(int, string) error { return nil })
+		}
 		b.conn = &peer{broker: b, socket: socket, got: make(chan object, 4096), acks: map[string]float64{}}
 		go b.conn.read()
 	})
@@ -237,7 +242,9 @@ func (p *peer) read() {
 		kind, text, err := p.socket.ReadMessage()
 		if err != nil {
 			p.ended = err
-			p.socket.Close() // a client may wait for it once both have said goodbye
+			if !p.broker.ignoresClose {
+				p.socket.Close() // a client may wait for it once both have said goodbye
+			}
 			p.tell()
 			return
 		}

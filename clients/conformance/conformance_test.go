@@ -47,7 +47,6 @@ func TestConformance(t *testing.T) {
 	for _, l := range libraries {
 		t.Run(l.name, func(t *testing.T) { runScripts(t, l, files) })
 	}
-	t.Run("python-oldest", func(t *testing.T) { runScripts(t, oldestPython, files) })
 }
 
 // timedScripts race a deadline of the library in real time.

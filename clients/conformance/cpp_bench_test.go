@@ -83,3 +83,45 @@ func scanFeed(count, beams int) http.HandlerFunc {
 		}
 	}
 }
+
+// BenchmarkCppRepeatedSubscriptions measures a resumed program that repeats its subscribe calls.
+func BenchmarkCppRepeatedSubscriptions(b *testing.B) {
+	program := filepath.Join(buildCpp(b, cppBySubdirectory(b), "-O2 -DNDEBUG", "testdata/repeat.cpp"), "repeat")
+	server := httptest.NewServer(http.HandlerFunc(confirmResume))
+	b.Cleanup(server.Close)
+	for _, naming := range []string{"named", "unnamed"} {
+		for _, count := range []int{300, 3000} {
+			b.Run(fmt.Sprintf("%s/%d", naming, count), func(b *testing.B) {
+				var seconds float64
+				for b.Loop() {
+					seconds += cpuSeconds(b, server.URL, program, strconv.Itoa(count), naming)
+				}
+				b.ReportMetric(1e6*seconds/float64(b.N*count), "CPU-µs/subscription")
+			})
+		}
+	}
+}
+
+// confirmResume plays a broker that confirms the subscriptions in a hello.
+func confirmResume(w http.ResponseWriter, r *http.Request) {
+	upgrader := websocket.Upgrader{Subprotocols: []string{"callboard.v1"}}
+	socket, err := upgrader.Upgrade(w, r, nil)
+	if err != nil {
+		return
+	}
+	defer socket.Close()
+	var message struct {
+		Op            string
+		Subscriptions []struct{ ID string }
+	}
+	// A failed write also fails the next read.
+	for socket.ReadJSON(&message) == nil {
+		if message.Op != "hello" {
+			continue
+		}
+		socket.WriteJSON(object{"op": "welcome", "broker": "b1", "session": "one", "attachment": 2, "heartbeat": 60})
+		for _, subscription := range message.Subscriptions {
+			socket.WriteJSON(object{"op": "subscribed", "id": subscription.ID})
+		}
+	}
+}

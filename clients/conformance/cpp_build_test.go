@@ -14,6 +14,8 @@ import (
 	"callboard/internal/testing/systemtest"
 )
 
+const cppWarnings = "-Wall -Wextra -Werror"
+
 func runTool(t testing.TB, name string, args ...string) {
 	t.Helper()
 	output, err := exec.Command(systemtest.Program(t, name), args...).CombinedOutput()
@@ -52,7 +54,7 @@ func cppByInstall(t testing.TB) string {
 	source := exportCpp(t, ".")
 	build := filepath.Join(source, "build")
 	prefix := t.TempDir()
-	runTool(t, "cmake", "-S", source, "-B", build, "-DCMAKE_CXX_FLAGS=-Wall -Wextra -Werror")
+	runTool(t, "cmake", "-S", source, "-B", build, "-DCMAKE_CXX_FLAGS="+cppWarnings)
 	runTool(t, "cmake", "--build", build)
 	runTool(t, "cmake", "--install", build, "--prefix", prefix)
 	if err := os.RemoveAll(source); err != nil {
@@ -63,7 +65,7 @@ func cppByInstall(t testing.TB) string {
 
 // configureCpp creates a user's project with a program for each source, and returns its build folder.
 func configureCpp(t testing.TB, provideLibrary, flags string, sources ...string) string {
-	project := "cmake_minimum_required(VERSION 3.18)\nproject(user CXX)\n" + provideLibrary + "\n"
+	project := "cmake_minimum_required(VERSION 4.4)\nproject(user CXX)\n" + provideLibrary + "\n"
 	for _, source := range sources {
 		path, err := filepath.Abs(filepath.Join("../cpp", source))
 		if err != nil {
@@ -77,7 +79,7 @@ func configureCpp(t testing.TB, provideLibrary, flags string, sources ...string)
 		t.Fatal(err)
 	}
 	build := filepath.Join(root, "build")
-	runTool(t, "cmake", "-S", root, "-B", build, "-DCMAKE_CXX_FLAGS="+flags)
+	runTool(t, "cmake", "-S", root, "-B", build, "-DCMAKE_CXX_FLAGS="+cppWarnings+" "+flags)
 	return build
 }
 

@@ -24,13 +24,16 @@ func TestCpp(t *testing.T) {
 	t.Parallel()
 	t.Run("address", func(t *testing.T) {
 		t.Parallel()
-		build := buildCpp(t, cppBySubdirectory(t), "-fsanitize=address -D_GLIBCXX_ASSERTIONS", "testdata/driver.cpp", "testdata/fuzz.cpp")
+		build := buildCpp(t, cppBySubdirectory(t), "-fsanitize=address -D_GLIBCXX_ASSERTIONS", "testdata/driver.cpp", "testdata/fuzz.cpp", "testdata/packed.cpp")
 		runTool(t, filepath.Join(build, "fuzz"))
+		runTool(t, filepath.Join(build, "packed"), "testdata/packed.json")
 		testCppDriver(t, cppLibrary(build))
 	})
 	t.Run("thread", func(t *testing.T) {
 		t.Parallel()
-		build := buildCpp(t, cppByFetchContent(t, "clients/cpp"), "-fsanitize=thread", "testdata/driver.cpp")
+		// ThreadSanitizer does not support Asio's memory fences, and GCC warns of them.
+		const flags = "-fsanitize=thread -DBOOST_ASIO_DISABLE_FENCED_BLOCK"
+		build := buildCpp(t, cppByFetchContent(t, "clients/cpp"), flags, "testdata/driver.cpp")
 		testCppDriver(t, cppLibrary(build))
 	})
 	t.Run("installed", func(t *testing.T) {
@@ -54,6 +57,7 @@ func testCppDriver(t *testing.T, l library) {
 	t.Run("tls", func(t *testing.T) { testCppTLS(t, l) })
 	t.Run("kills", func(t *testing.T) { testCppKills(t, l) })
 	t.Run("plain-velocity", func(t *testing.T) { testPlainVelocity(t, l) })
+	t.Run("closing", func(t *testing.T) { testClosing(t, l) })
 	t.Run("listening", func(t *testing.T) {
 		random := rand.New(rand.NewPCG(1, 0))
 		for range 4 {

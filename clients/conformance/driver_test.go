@@ -31,17 +31,8 @@ var libraries = []library{
 		cmd.Env = append(os.Environ(), driving+"=1")
 		return cmd
 	}},
-	{"js", func(t testing.TB) *exec.Cmd { return nodeCommand(t, "../js/testdata/driver.js") }},
+	{"js", func(t testing.TB) *exec.Cmd { return systemtest.Node(t, "../js/testdata/driver.js") }},
 	{"python", func(t testing.TB) *exec.Cmd { return pythonCommand(t, pythonDriver) }},
-}
-
-// oldestPython is the Python library on the oldest websockets, whose client is another implementation.
-var oldestPython = library{"python", func(t testing.TB) *exec.Cmd {
-	return exec.Command(systemtest.OldestPython(t), pythonDriver)
-}}
-
-func nodeCommand(t testing.TB, file string) *exec.Cmd {
-	return systemtest.Node(t, "--experimental-websocket", file)
 }
 
 func pythonCommand(t testing.TB, file string) *exec.Cmd {

@@ -68,7 +68,7 @@ func runs(t *testing.T, l library, example string, args ...string) *program {
 	case "go":
 		cmd = built(t, "../go/examples/"+example)
 	case "js":
-		cmd = nodeCommand(t, "../js/examples/"+example+".js")
+		cmd = systemtest.Node(t, "../js/examples/"+example+".js")
 	case "python":
 		cmd = pythonCommand(t, "../python/examples/"+example+".py")
 	}
@@ -109,7 +109,7 @@ func startManualProgram(t *testing.T, l library, index int, replacer *strings.Re
 		if err := os.CopyFS(filepath.Join(filepath.Dir(file), "node_modules", "callboard"), os.DirFS("../js")); err != nil {
 			t.Fatal(err)
 		}
-		cmd = nodeCommand(t, file)
+		cmd = systemtest.Node(t, file)
 	case "python":
 		cmd = pythonCommand(t, file)
 		cmd.Env = append(cmd.Env, "PYTHONUNBUFFERED=1")

@@ -155,7 +155,7 @@ func (d *goDriver) call(c call) {
 		err = d.client.Unsubscribe(ctx, args[struct{ ID string }](c).ID)
 	case "change_hold":
 		m := args[callboard.Command](c)
-		calls := map[string]func(context.Context, string) (callboard.HoldResult, error){"hold": d.client.Hold, "take": d.client.Take, "release": d.client.Release}
+		calls := map[string]func(context.Context, string) (callboard.HoldResult, error){"hold": d.client.Hold, "take": d.client.Take, "release": d.client.Release, "reset": d.client.Reset}
 		v, err = calls[m.Name](ctx, m.Robot)
 	case "lock_out":
 		m := args[callboard.Command](c)

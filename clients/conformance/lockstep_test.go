@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"callboard/internal/testing/systemtest"
 	"callboard/subscribe/protocol"
 
 	"github.com/google/go-cmp/cmp"
@@ -28,11 +29,11 @@ func controller(t testing.TB, language, name string) []string {
 	case "go":
 		cmd = built(t, "../go/"+name)
 	case "js":
-		cmd = nodeCommand(t, "../js/"+name+".js")
+		cmd = systemtest.Node(t, "../js/"+name+".js")
 	case "python":
 		cmd = pythonCommand(t, "../python/"+name+".py")
 	}
-	return append([]string{"env", "PYTHONPATH=../python", "NODE_NO_WARNINGS=1"}, cmd.Args...)
+	return append([]string{"env", "PYTHONPATH=../python"}, cmd.Args...)
 }
 
 // twoSteps serves a step with 1,000 notifications, checks the commands of the second,

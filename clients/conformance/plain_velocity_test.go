@@ -10,7 +10,7 @@ import (
 )
 
 func TestPlainVelocity(t *testing.T) {
-	for _, l := range append(slices.Clone(libraries), oldestPython) {
+	for _, l := range libraries {
 		t.Run(l.name, func(t *testing.T) { testPlainVelocity(t, l) })
 	}
 }

@@ -204,7 +204,7 @@ export interface Proximity {
 
 func pythonReadings() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "\"\"\"Readings, as types for the dictionaries that Notification.reading has.\n\n%s\nNumbers that are not finite are None.\n\"\"\"\n\nfrom __future__ import annotations\n\nfrom typing import TypedDict\n", made)
+	fmt.Fprintf(&b, "\"\"\"Readings, as types for the dictionaries that Notification.reading has.\n\n%s\nNumbers that are not finite are None.\n\"\"\"\n\nfrom typing import TypedDict\n", made)
 	b.WriteString(`
 
 class Pose(TypedDict):

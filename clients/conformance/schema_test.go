@@ -204,7 +204,8 @@ func TestSchemaFrames(t *testing.T) {
 	defer said.mu.Unlock()
 	for from, all := range said.from {
 		s := compile(from)
-		for _, text := range all {
+		for _, frame := range all {
+			text, _, _ := bytes.Cut(frame, []byte{0}) // packed lists follow the JSON
 			v, err := jsonschema.UnmarshalJSON(bytes.NewReader(text))
 			if err != nil {
 				t.Fatalf("%s: %v", text, err)

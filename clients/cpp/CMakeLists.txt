@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.18)
+cmake_minimum_required(VERSION 4.4)
 project(callboard VERSION 0.8.0 LANGUAGES CXX)
 
 include(CMakePackageConfigHelpers)
@@ -8,14 +8,14 @@ find_package(Boost 1.74 CONFIG REQUIRED)
 find_package(OpenSSL REQUIRED)
 find_package(Threads REQUIRED)
 if(NOT TARGET nlohmann_json::nlohmann_json)
-  find_package(nlohmann_json 3.10 REQUIRED)
+  find_package(nlohmann_json 3.11 REQUIRED)
 endif()
 
 add_library(callboard src/client.cpp src/transport.cpp)
 add_library(callboard::callboard ALIAS callboard)
 # Player drivers and Stage controllers are shared objects.
 set_target_properties(callboard PROPERTIES POSITION_INDEPENDENT_CODE ON VISIBILITY_INLINES_HIDDEN ON)
-target_compile_features(callboard PUBLIC cxx_std_17)
+target_compile_features(callboard PUBLIC cxx_std_23)
 target_include_directories(callboard PUBLIC
   $<BUILD_INTERFACE:${CMAKE_CURRENT_SOURCE_DIR}/include>
   $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)

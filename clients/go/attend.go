@@ -21,20 +21,20 @@ var errRenumbered = errors.New("the attachment number was too low")
 func (c *Client) attend(conn *connection, tried uint64, welcomed func()) error {
 	taken := false
 	for {
-		text, err := conn.read()
+		message, err := conn.read()
 		if err != nil {
 			return err
 		}
-		op, err := operation(text)
+		op, err := operation(message.text)
 		if err != nil {
 			return fmt.Errorf("broker %s sent an invalid message: %w", conn.url, err)
 		}
 		switch {
 		case taken:
-			err = c.take(conn, op, text)
+			err = c.take(conn, op, message)
 		case op == protocol.OpHeartbeat, op == protocol.OpActive, op == protocol.OpStandby:
 		default:
-			if err = c.welcome(conn, op, text, tried); err == nil {
+			if err = c.welcome(conn, op, message.text, tried); err == nil {
 				taken = true
 				welcomed()
 			}
@@ -201,10 +201,11 @@ func (c *Client) refused(conn *connection, e protocol.Error, tried uint64) error
 }
 
 // take carries out one message of a broker that has taken this client.
-func (c *Client) take(conn *connection, op string, text []byte) (err error) {
+func (c *Client) take(conn *connection, op string, message incoming) (err error) {
+	text := message.text
 	switch op {
 	case protocol.OpNotify:
-		err = c.takeNotify(conn, text)
+		err = c.takeNotify(conn, message)
 	case protocol.OpGap:
 		err = c.takeGap(conn, text)
 	case protocol.OpDiscarded:
@@ -357,9 +358,21 @@ func (c *Client) source(name string) (*sequence, error) {
 	return s, nil
 }
 
-func (c *Client) takeNotify(conn *connection, text []byte) error {
-	n := &Notification{Raw: text}
-	if err := decode(text, &n.Notify, checkNotify); err != nil {
+func decodeNotification(message incoming) (n *Notification, err error) {
+	n = &Notification{Raw: message.text}
+	if message.frame == nil {
+		return n, decode(message.text, &n.Notify, checkNotify)
+	}
+	if err := decode(message.decoded.Text, &n.Notify, checkNotify); err != nil {
+		return nil, err
+	}
+	n.packed, err = fillObjects(&n.Notify, message)
+	return n, err
+}
+
+func (c *Client) takeNotify(conn *connection, message incoming) error {
+	n, err := decodeNotification(message)
+	if err != nil {
 		return err
 	}
 	return c.locked(conn, func() error {
@@ -379,7 +392,7 @@ func (c *Client) takeNotify(conn *connection, text []byte) error {
 				return err
 			}
 		}
-		it := item{event: n, source: n.Source, sequence: s, seq: n.Seq, bytes: 2 * len(text), revision: c.revise(&n.Notify)}
+		it := item{event: n, source: n.Source, sequence: s, seq: n.Seq, bytes: 2 * len(message.text), revision: c.revise(&n.Notify)}
 		n.Incarnation = s.incarnation[stageReceived]
 		if err := c.deliverNumbered(conn, n.Source, s, before, fault, fresh, it); err != nil {
 			return err

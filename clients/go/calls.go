@@ -55,7 +55,7 @@ func (k *call) remaining() (left time.Duration, limited bool) {
 // addCall sends a call, or queues it.
 func (c *Client) addCall(k *call) {
 	halts := isHalt(k.command())
-	if halts {
+	if endsMotions(k.command()) {
 		c.cancelMotions(k.command())
 	}
 	isUrgent := halts && !c.repeatsZero(k)
@@ -143,7 +143,7 @@ func (k *call) replaceable() *call {
 	command := k.command()
 	for e := k.place.Prev(); e != nil && k.isStreamed; e = e.Prev() {
 		last := e.Value.(*call)
-		if last.command().Robot != command.Robot {
+		if !shareRobot(command, last.command()) {
 			continue
 		}
 		isSameStream := last.isStreamed && sameIndex(last.command().Index, command.Index)
@@ -197,8 +197,9 @@ func (c *Client) cancelMotions(halt Command) {
 	for _, k := range c.queuedCalls() {
 		if k.conn == nil && cancels(halt, k.command()) {
 			c.withdraw(k)
-			why := fmt.Sprintf("the command was not sent, because a later %q for %q cancelled it", halt.Name, halt.Robot)
-			k.fail(&Error{ID: k.id, Code: protocol.Cancelled, Message: why})
+			err := cancelledBy(halt)
+			err.ID = k.id
+			k.fail(err)
 		}
 	}
 }

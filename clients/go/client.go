@@ -261,14 +261,14 @@ func (c *Client) State() State {
 // one matches: the broker tells no more of them. mu is held.
 func (c *Client) remove(id string) {
 	delete(c.entries, id)
-	everyRobot := c.watchesNeighbours()
+	watchesNeighbours := sync.OnceValue(c.watchesNeighbours) // reads every subscription
 	uncovered := func(robot string) bool {
 		for _, e := range c.entries {
-			if everyRobot || e.names(robot) {
+			if e.names(robot) {
 				return false
 			}
 		}
-		return true
+		return !watchesNeighbours()
 	}
 	c.robots.forget(uncovered)
 	if c.belief != nil {

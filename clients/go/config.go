@@ -59,8 +59,8 @@ type Config struct {
 	// Compression asks for permessage-deflate. Default: no.
 	Compression bool
 
-	// CBOR asks for CBOR instead of JSON: shorter messages. What the program sees is
-	// the same. Default: no.
+	// CBOR asks for CBOR instead of JSON with packed lists. The program sees the same
+	// values. Default: no.
 	CBOR bool
 
 	// Handle gets each event, one at a time; a notification is acknowledged

@@ -10,6 +10,7 @@ import (
 	"net"
 	"net/http"
 	"runtime"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -36,7 +37,7 @@ type connection struct {
 	url      string
 	socket   *websocket.Conn
 	together *together     // below it
-	kind     int           // of its messages: text, or binary, which is CBOR
+	kind     int           // of its messages, except packed ones: text, or binary, which is CBOR
 	done     chan struct{} // closed when both goroutines have ended
 
 	leg // guarded by Client.mu
@@ -87,7 +88,7 @@ func (c *Client) dial(ctx context.Context, url string) (*connection, error) {
 		WriteBufferPool:   &frames,
 		TLSClientConfig:   c.config.TLS,
 		HandshakeTimeout:  c.config.ConnectTimeout,
-		Subprotocols:      []string{c.subprotocol()},
+		Subprotocols:      c.subprotocols(),
 		EnableCompression: c.config.Compression,
 	}
 	socket, answer, err := dialer.DialContext(ctx, url, c.header())
@@ -98,9 +99,9 @@ func (c *Client) dial(ctx context.Context, url string) (*connection, error) {
 	if err != nil {
 		return nil, dialError(url, answer, err)
 	}
-	if got := socket.Subprotocol(); got != c.subprotocol() {
+	if got := socket.Subprotocol(); !slices.Contains(dialer.Subprotocols, got) {
 		socket.Close()
-		return nil, fmt.Errorf("broker %s: the server uses subprotocol %q, expected %s: is this a Callboard broker?", url, got, c.subprotocol())
+		return nil, fmt.Errorf("broker %s: the server uses subprotocol %q, expected %s: is this a Callboard broker?", url, got, dialer.Subprotocols[len(dialer.Subprotocols)-1])
 	}
 	socket.SetReadLimit(maxIncoming)
 	n := newConnection(url, socket, c.config.ConnectTimeout)
@@ -112,11 +113,12 @@ func (c *Client) dial(ctx context.Context, url string) (*connection, error) {
 	return n, nil
 }
 
-func (c *Client) subprotocol() string {
+// subprotocols returns those to offer, best first. Every broker knows the last.
+func (c *Client) subprotocols() []string {
 	if c.config.CBOR {
-		return protocol.SubprotocolCBOR
+		return []string{protocol.SubprotocolCBOR}
 	}
-	return protocol.Subprotocol
+	return []string{protocol.SubprotocolPacked, protocol.Subprotocol}
 }
 
 // header shows the token with the request if hello may be too large for a client
@@ -382,32 +384,44 @@ func (n *connection) writeMessage(text []byte) error {
 	return n.socket.WriteMessage(n.kind, text)
 }
 
+// incoming is a message from a broker.
+type incoming struct {
+	text []byte // in JSON
+
+	frame   []byte               // as it came; nil unless it was packed
+	decoded protocol.PackedFrame // of frame
+}
+
 // read returns the next message. Silence beyond what is taken is an error.
-func (n *connection) read() ([]byte, error) {
+func (n *connection) read() (incoming, error) {
 	if n.together.within = n.silence; n.silence == 0 {
 		n.socket.SetReadDeadline(time.Time{})
 	}
-	kind, text, err := n.readMessage()
+	kind, payload, err := n.readMessage()
 	if err != nil {
 		var closed *websocket.CloseError
 		var timeout interface{ Timeout() bool }
 		switch {
 		case errors.As(err, &closed):
-			return nil, &lostError{fmt.Sprintf("broker %s closed the connection: %s", n.url, closeText(closed)), err}
+			return incoming{}, &lostError{fmt.Sprintf("broker %s closed the connection: %s", n.url, closeText(closed)), err}
 		case errors.As(err, &timeout) && timeout.Timeout():
-			return nil, &lostError{fmt.Sprintf("broker %s has sent nothing for %s", n.url, n.silence), errSilent}
+			return incoming{}, &lostError{fmt.Sprintf("broker %s has sent nothing for %s", n.url, n.silence), errSilent}
 		}
-		return nil, fmt.Errorf("broker %s: %w", n.url, err)
+		return incoming{}, fmt.Errorf("broker %s: %w", n.url, err)
 	}
+	message := incoming{text: payload}
 	switch {
+	case kind == websocket.BinaryMessage && n.socket.Subprotocol() == protocol.SubprotocolPacked:
+		message, err = unpack(payload)
 	case kind != n.kind:
-		return nil, fmt.Errorf("broker %s sent a message of type %d, expected %d", n.url, kind, n.kind)
+		return incoming{}, fmt.Errorf("broker %s sent a message of type %d, expected %d", n.url, kind, n.kind)
 	case kind == websocket.BinaryMessage:
-		if text, err = protocol.AppendFromCBOR(make([]byte, 0, 2*len(text)), text); err != nil {
-			return nil, fmt.Errorf("broker %s: %w", n.url, err)
-		}
+		message.text, err = protocol.AppendFromCBOR(make([]byte, 0, 2*len(payload)), payload)
 	}
-	return text, nil
+	if err != nil {
+		return incoming{}, fmt.Errorf("broker %s: %w", n.url, err)
+	}
+	return message, nil
 }
 
 // maxScratch is the largest buffer that is used again, in bytes.
@@ -430,10 +444,14 @@ func (n *connection) readMessage() (kind int, text []byte, err error) {
 	_, err = scratch.ReadFrom(r)
 	n.together.isInMessage = false
 	text = bytes.Clone(scratch.Bytes())
+	recycle(scratch)
+	return kind, text, err
+}
+
+func recycle(scratch *bytes.Buffer) {
 	if scratch.Cap() <= maxScratch {
 		scratches.Put(scratch)
 	}
-	return kind, text, err
 }
 
 // errSilent is the cause of a loss by missing heartbeats.

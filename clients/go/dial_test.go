@@ -25,7 +25,7 @@ func noLeaks(t *testing.T) {
 
 // socketBroker serves a fake broker on a real socket.
 func socketBroker(t *testing.T, start func(*httptest.Server)) (*fakeBroker, *httptest.Server) {
-	f := &fakeBroker{t: t, pipes: newPipes(), peers: make(chan *peer)}
+	f := &fakeBroker{t: t, pipes: newPipes(), peers: make(chan *peer), subprotocol: protocol.Subprotocol}
 	server := httptest.NewUnstartedServer(f)
 	start(server)
 	t.Cleanup(func() {

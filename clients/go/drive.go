@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -28,6 +29,7 @@ const (
 	haltTTL        = 1
 	warnEvery      = 10 // for each robot
 	tooSlow        = "the loop did not renew it within 0.5 s"
+	takesNoPattern = "a live loop renews the velocity of each robot, so it takes no pattern; name each robot"
 	renewedLate    = "it was renewed too late, because the loop sends more commands than the connection carries"
 )
 
@@ -41,28 +43,22 @@ type drive struct {
 
 	mu          sync.Mutex
 	lanes       map[string]*lane
-	deferred    []deferredCommand // a pattern waits for all lanes, and they wait for it
-	pattern     *lane             // of the latest pattern
-	refusal     error             // the first
+	refusal     error // the first
 	limitedBy   map[string][]string
 	interrupted map[string]string
 }
 
-type deferredCommand struct {
-	command Command
-	issued  float64
-}
-
-// lane holds one robot's commands, which are sent in order.
+// lane paces one robot's commands, so that a slow robot cannot fill the client's queue.
 type lane struct {
-	robot   string
-	jobs    []*job
-	latest  *job // to be queued
-	working bool
-	overlap int // unanswered jobs that the worker no longer waits for
-	running *velocity
-	goal    bool // one may be running
-	warned  float64
+	robot      string
+	jobs       []*job // that wait
+	latest     *job   // to be queued
+	lastSent   *job
+	awaited    *job // the next job waits for its answer
+	unanswered int
+	running    *velocity
+	goal       bool // one may be running
+	warned     float64
 
 	confirmedUntil float64 // the latest deadline that the broker has confirmed since the robot started; 0: none
 }
@@ -99,44 +95,20 @@ func (d *drive) turn(batch []StepCommand, silent map[string]string) {
 		}
 	}
 	for _, c := range batch {
-		d.deferred = append(d.deferred, deferredCommand{Command{Robot: c.Robot, Interface: c.Interface, Index: c.Index, Name: c.Name, Args: c.Args}, now})
+		d.start(Command{Robot: c.Robot, Interface: c.Interface, Index: c.Index, Name: c.Name, Args: c.Args}, now)
 	}
-	d.startDeferred()
-	if len(d.deferred) > 0 { // they may end the velocities
-		return
+	for _, c := range batch { // only now, because a step's velocity replaces its earlier one
+		d.advance(d.lanes[c.Robot])
 	}
 	for _, l := range d.lanes {
-		if v := l.running; v != nil && !l.working && v.until < min(v.end, now+extendBelow) {
+		if v := l.running; v != nil && l.awaited == nil && v.until < min(v.end, now+extendBelow) {
 			if v.why = cmp.Or(v.why, silent[l.robot]); v.why == "" {
 				v.until = min(v.end, now+velocityBound)
-				d.queue(l, &job{command: Command{Robot: l.robot, Index: v.index, Name: "extend"}, velocity: v, until: v.until})
+				l.latest = &job{command: Command{Robot: l.robot, Index: v.index, Name: "extend"}, velocity: v, until: v.until}
+				d.send(l, l.latest)
 			}
 		}
 	}
-}
-
-// startDeferred starts commands up to the first that must wait. It requires d.mu.
-func (d *drive) startDeferred() {
-	for len(d.deferred) > 0 && (d.pattern == nil || !d.pattern.working) {
-		next := d.deferred[0]
-		if next.command.HasPattern() && d.isSending() {
-			return
-		}
-		d.deferred = d.deferred[1:]
-		d.start(next.command, next.issued)
-		if next.command.HasPattern() {
-			d.pattern = d.lanes[next.command.Robot]
-		}
-	}
-}
-
-func (d *drive) isSending() bool {
-	for _, l := range d.lanes {
-		if l.working || l.overlap > 0 {
-			return true
-		}
-	}
-	return false
 }
 
 func (d *drive) refused() error {
@@ -157,11 +129,6 @@ func (d *drive) report() (limitedBy map[string][]string, interrupted map[string]
 // halt stops the robots that the loop drives, and waits for all answers.
 func (d *drive) halt() {
 	d.mu.Lock()
-	if len(d.deferred) > 0 {
-		d.mu.Unlock()
-		d.workers.Wait()
-		d.mu.Lock()
-	}
 	now := d.now()
 	for _, l := range d.lanes {
 		if l.goal || l.running != nil && now < l.running.until {
@@ -172,7 +139,7 @@ func (d *drive) halt() {
 	d.workers.Wait()
 }
 
-// start requires d.mu, as do queue, succeeded, failed and interrupt.
+// start adds a command to its lane, or sends it if it must not wait. It requires d.mu, as do the methods below.
 func (d *drive) start(c Command, now float64) {
 	l := d.lanes[c.Robot]
 	if l == nil {
@@ -180,6 +147,10 @@ func (d *drive) start(c Command, now float64) {
 		d.lanes[c.Robot] = l
 	}
 	j := &job{command: c}
+	if c.Name == "velocity" && c.HasPattern() {
+		d.failed(l, j, &Error{Code: protocol.BadMessage, Message: takesNoPattern})
+		return
+	}
 	if speeds, lasts := splitVelocity(c); lasts > 0 {
 		v := &velocity{index: c.Index, until: now + min(lasts, velocityBound), end: now + lasts}
 		j.command.Args, j.command.Untimed, j.velocity, j.until = speeds, math.IsInf(lasts, 1), v, v.until
@@ -194,8 +165,78 @@ func (d *drive) start(c Command, now float64) {
 		}
 	} else if c.Name == "stop" || c.Name == "goto" || c.Name == "goal" {
 		l.running, l.goal = nil, l.goal || c.Name != "stop"
+	} else if c.Name == protocol.CommandReset {
+		d.forgetVelocities(c)
 	}
-	d.queue(l, j)
+	l.latest = j
+	if endsMotions(c) {
+		d.cancelMotions(c)
+	}
+	isUrgent := isHalt(c) && !l.repeatsZero(j)
+	if isUrgent || c.HasPattern() {
+		d.flush(c)
+		d.send(l, j)
+	} else {
+		l.jobs = append(l.jobs, j)
+	}
+}
+
+// forgetVelocities stops extending the velocities that a reset ends.
+func (d *drive) forgetVelocities(reset Command) {
+	for _, l := range d.lanesOf(reset) {
+		if shareRobot(reset, Command{Robot: l.robot}) {
+			l.running = nil
+		}
+	}
+}
+
+// repeatsZero reports whether a halt only renews the velocity of 0 that was sent last.
+func (l *lane) repeatsZero(halt *job) bool {
+	last := l.lastSent
+	if last == nil || last.velocity == nil || halt.velocity == nil {
+		return false
+	}
+	return isHalt(last.command) && sameIndex(last.command.Index, halt.command.Index)
+}
+
+// take removes the waiting jobs that match, and returns them.
+func (l *lane) take(matches func(Command) bool) (taken []*job) {
+	l.jobs = slices.DeleteFunc(l.jobs, func(j *job) bool {
+		if !matches(j.command) {
+			return false
+		}
+		taken = append(taken, j)
+		return true
+	})
+	return taken
+}
+
+// lanesOf returns the lanes that a command may concern.
+func (d *drive) lanesOf(c Command) []*lane {
+	if c.HasPattern() {
+		return slices.Collect(maps.Values(d.lanes))
+	}
+	return []*lane{d.lanes[c.Robot]}
+}
+
+// cancelMotions removes the waiting jobs that would undo a halt. A velocity that the loop has replaced is no loss.
+func (d *drive) cancelMotions(halt Command) {
+	for _, l := range d.lanesOf(halt) {
+		for _, j := range l.take(func(waiting Command) bool { return cancels(halt, waiting) }) {
+			if j.velocity == nil || j.velocity == l.running {
+				d.failed(l, j, cancelledBy(halt))
+			}
+		}
+	}
+}
+
+// flush sends the waiting jobs of a command's robots, so that it follows them.
+func (d *drive) flush(c Command) {
+	for _, l := range d.lanesOf(c) {
+		for _, j := range l.take(func(waiting Command) bool { return shareRobot(c, waiting) }) {
+			d.send(l, j)
+		}
+	}
 }
 
 func sameIndex(a, b *int) bool { return a == b || a != nil && b != nil && *a == *b }
@@ -219,76 +260,25 @@ func splitVelocity(c Command) (speeds []any, lasts float64) {
 	return args[:3], lasts
 }
 
-func (d *drive) queue(l *lane, j *job) {
-	l.latest = j
-	l.jobs = append(l.jobs, j)
-	if !l.working {
-		l.working = true
-		d.workers.Go(func() { d.work(l) })
-	}
-}
-
-func (d *drive) work(l *lane) {
-	for more := true; more; {
-		d.mu.Lock()
+// advance sends a lane's next job, unless it must wait for an answer.
+func (d *drive) advance(l *lane) {
+	if l.awaited == nil && len(l.jobs) > 0 {
 		j := l.jobs[0]
 		l.jobs = l.jobs[1:]
-		d.mu.Unlock()
-		answered := d.send(l, j)
-		if !d.overlaps(l, j, answered) {
-			<-answered
-		}
-		d.mu.Lock()
-		more = len(l.jobs) > 0
-		l.working = more
-		d.startDeferred()
-		d.mu.Unlock()
+		d.send(l, j)
 	}
 }
 
-// overlaps reports whether the lane continues without a job's answer, because that is slow.
-func (d *drive) overlaps(l *lane, j *job, answered <-chan struct{}) bool {
-	if j.command.HasPattern() {
-		return false
-	}
-	for mayPass := false; !mayPass; mayPass = d.mayPass(l, j) {
-		select {
-		case <-answered:
-			return false
-		case <-time.After(time.Duration(streamInterval * float64(time.Second))):
-		}
-	}
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	l.overlap++
-	d.workers.Go(func() {
-		<-answered
-		d.mu.Lock()
-		defer d.mu.Unlock()
-		l.overlap--
-		d.startDeferred()
-	})
-	return true
-}
-
-// mayPass reports whether a lane's next job may go before the answer to j. A stop passes any job
-// that may still be queued, and cancels it if it is a motion.
-func (d *drive) mayPass(l *lane, j *job) bool {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	delaysHalt := slices.ContainsFunc(l.jobs, func(later *job) bool { return isHalt(later.command) })
-	if delaysHalt && d.client.isBacklogged() {
-		return true
-	}
-	return j.velocity != nil && l.overlap < maxLaneOverlap && d.client.mayOverlap(j.command)
-}
-
-// send sends a job. The channel is closed once its outcome is recorded.
-func (d *drive) send(l *lane, j *job) <-chan struct{} {
-	answered := make(chan struct{})
+// send passes a job to the client's queue, and later records its outcome.
+func (d *drive) send(l *lane, j *job) {
+	l.lastSent = j
+	l.awaited = j
+	l.unanswered++
 	r, err := d.request(j)
+	if j.velocity != nil {
+		d.limitWait(l, j)
+	}
 	d.workers.Go(func() {
-		defer close(answered)
 		var result json.RawMessage
 		if err == nil {
 			result, err = d.client.awaitReply(context.Background(), r)
@@ -303,8 +293,28 @@ func (d *drive) send(l *lane, j *job) <-chan struct{} {
 		} else {
 			d.failed(l, j, err)
 		}
+		l.unanswered--
+		if l.awaited == j {
+			l.awaited = nil
+			d.advance(l)
+		}
 	})
-	return answered
+}
+
+// limitWait lets a lane continue without the answer to a velocity or extension, if that is slow.
+func (d *drive) limitWait(l *lane, j *job) {
+	time.AfterFunc(time.Duration(streamInterval*float64(time.Second)), func() {
+		d.mu.Lock()
+		defer d.mu.Unlock()
+		switch {
+		case l.awaited != j:
+		case l.unanswered <= maxLaneOverlap && d.client.mayOverlap(j.command):
+			l.awaited = nil
+			d.advance(l)
+		default:
+			d.limitWait(l, j)
+		}
+	})
 }
 
 func (d *drive) request(j *job) (*request, error) {
@@ -353,6 +363,7 @@ func (d *drive) failed(l *lane, j *job, err error) {
 	errors.As(err, &e)
 	switch v := j.velocity; {
 	case v != nil && l.latest != j && isSuperseded(e): // the later command has its own answer
+	case j.command.HasPattern() && isOvertaken(e) && l.latest != j && l.latest.command.Name == j.command.Name: // likewise
 	case v != nil && j.command.Name == "extend":
 		v.why = "the broker did not extend it: " + e.Message
 		if e.Code == protocol.Conflict && l.running == v {
@@ -367,6 +378,8 @@ func (d *drive) failed(l *lane, j *job, err error) {
 	case v != nil && (e.Code == protocol.Unavailable || e.Code == protocol.Overloaded || errors.Is(err, ErrLost)):
 		v.why = e.Message
 		d.interrupt(l, v.why)
+	case isOvertaken(e) && !j.command.HasPattern(), awaitedReset(e) && j.command.Name != protocol.CommandReset:
+		d.interrupt(l, e.Message)
 	default:
 		err = fmt.Errorf("command %q for robot %q: %w", j.command.Name, l.robot, err)
 		d.log.Warn("a step's command failed", "error", err) // the loop may have been left
@@ -377,6 +390,16 @@ func (d *drive) failed(l *lane, j *job, err error) {
 // isSuperseded reports whether a broker dropped a command in favour of a later one.
 func isSuperseded(e *Error) bool {
 	return e.Code == protocol.Unavailable && strings.Contains(e.Message, "a later command of the same client")
+}
+
+// isOvertaken reports whether a broker dropped or interrupted a command for a later one.
+func isOvertaken(e *Error) bool {
+	return isSuperseded(e) || e.Code == protocol.Unavailable && strings.Contains(e.Message, "of the same client interrupted it")
+}
+
+// awaitedReset reports whether a motion expired while its robot was being reset.
+func awaitedReset(e *Error) bool {
+	return e.Code == protocol.Unavailable && strings.Contains(e.Message, " is being reset;")
 }
 
 func (d *drive) interrupt(l *lane, why string) {

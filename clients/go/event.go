@@ -23,10 +23,12 @@ type Event interface{ event() }
 // Skipped, also across a hand-over.
 type Notification struct {
 	protocol.Notify
-	Raw []byte // the whole message as it came, but for skipped after a hand-over
+	Raw []byte // the whole message in JSON, as the broker wrote it but for skipped after a hand-over
 	// Incarnation and Seq form the notification's protocol.Cursor, for a program that
 	// builds its own State. 0: unknown.
 	Incarnation uint64 `json:"-"`
+
+	packed *packedForm // nil unless it came packed
 }
 
 // Gap says that notifications From to To of a source could not be kept; see

@@ -57,10 +57,12 @@ type fakeBroker struct {
 	t     *testing.T
 	pipes *pipes
 	peers chan *peer
+
+	subprotocol string // the only one that it knows
 }
 
 func newFakeBroker(t *testing.T) *fakeBroker {
-	f := &fakeBroker{t: t, pipes: newPipes(), peers: make(chan *peer)}
+	f := &fakeBroker{t: t, pipes: newPipes(), peers: make(chan *peer), subprotocol: protocol.Subprotocol}
 	server := &http.Server{Handler: f}
 	var serving sync.WaitGroup
 	serving.Go(func() { server.Serve(f.pipes) })
@@ -72,7 +74,7 @@ func newFakeBroker(t *testing.T) *fakeBroker {
 }
 
 func (f *fakeBroker) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	upgrader := websocket.Upgrader{Subprotocols: []string{protocol.Subprotocol}}
+	upgrader := websocket.Upgrader{Subprotocols: []string{f.subprotocol}}
 	socket, err := upgrader.Upgrade(w, r, nil)
 	if err != nil {
 		return

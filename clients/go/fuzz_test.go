@@ -57,7 +57,7 @@ func FuzzTake(f *testing.F) {
 		for text := range strings.Lines(session) {
 			op, err := operation([]byte(text))
 			if err == nil {
-				err = c.take(conn, op, []byte(text))
+				err = c.take(conn, op, incoming{text: []byte(text)})
 			}
 			if err != nil {
 				break
@@ -88,7 +88,7 @@ func BenchmarkTakeNotify(b *testing.B) {
 	for b.Loop() {
 		seq++
 		text := fmt.Appendf(nil, `{"op":"notify","source":"s1","seq":%d,"robot":"r0","interface":"laser","index":0,"time":1.5,"subscriptions":[{"id":"near"}],"reading":%s}`, seq, reading)
-		if err := c.take(conn, protocol.OpNotify, text); err != nil {
+		if err := c.take(conn, protocol.OpNotify, incoming{text: text}); err != nil {
 			b.Fatal(err)
 		}
 		c.handled(c.queue.take(b.Context(), nil, 1)[0])

@@ -1,6 +1,7 @@
 package callboard
 
 import (
+	"fmt"
 	"slices"
 
 	"callboard/subscribe/protocol"
@@ -14,6 +15,9 @@ func isHalt(c Command) bool {
 	speeds, _ := splitVelocity(c)
 	return len(speeds) > 0 && !moves(speeds) && (c.Interface == "" || c.Interface == "position2d")
 }
+
+// endsMotions reports whether a command cancels the queued motions of its robots. A reset does, but keeps its place in the queue.
+func endsMotions(c Command) bool { return isHalt(c) || c.Name == protocol.CommandReset }
 
 // moves reports whether any of the speeds from splitVelocity is not 0.
 func moves(speeds []any) bool {
@@ -31,6 +35,12 @@ func cancels(halt, queued Command) bool {
 		return isHold && shareRobot(halt, queued)
 	}
 	return false
+}
+
+// cancelledBy returns the error of a command that a halt has cancelled.
+func cancelledBy(halt Command) *Error {
+	why := fmt.Sprintf("the command was not sent, because a later %q for %q cancelled it", halt.Name, halt.Robot)
+	return &Error{Code: protocol.Cancelled, Message: why}
 }
 
 // shareRobot reports whether two commands may name the same robot. Any two patterns may.

@@ -16,8 +16,8 @@ type Goal struct{ protocol.Goal }
 
 func (*Goal) event() {}
 
-// HoldResult is the result of Hold, Take and Release. A name gives Released, and a pattern Robots,
-// Unreachable and Ended.
+// HoldResult is the result of Hold, Take, Release and Reset. A name gives Released, and a pattern Robots,
+// Unreachable and Ended. Reset always gives Robots.
 type HoldResult struct {
 	Released    []protocol.HoldEntry   `json:"released,omitempty"` // the robot's holds that a release has ended
 	Ended       []protocol.HoldEntry   `json:"ended,omitempty"`    // the standing holds that it has ended
@@ -29,7 +29,7 @@ type HoldResult struct {
 // Hold stops a robot, or all that match a pattern, and keeps them stopped until Release.
 // It returns an error, beside the result, unless every robot and broker has confirmed.
 func (c *Client) Hold(ctx context.Context, robot string) (HoldResult, error) {
-	return c.changeHold(ctx, robot, protocol.CommandHold)
+	return c.commandConfirmed(ctx, robot, protocol.CommandHold)
 }
 
 // LockOut is Hold with a reason. The hold refuses Take, and a Release must name the robot or repeat the pattern.
@@ -51,18 +51,24 @@ func (c *Client) LockOut(ctx context.Context, robot, reason string) (HoldResult,
 // Take holds one robot, but lets the current connection drive it. It becomes a plain
 // hold when that connection ends, also by a reconnect or a move to another broker.
 func (c *Client) Take(ctx context.Context, robot string) (HoldResult, error) {
-	return c.changeHold(ctx, robot, protocol.CommandTake)
+	return c.commandConfirmed(ctx, robot, protocol.CommandTake)
 }
 
 // Release ends the holds of a robot, or of all that match a pattern. It starts no motion.
 func (c *Client) Release(ctx context.Context, robot string) (HoldResult, error) {
-	return c.changeHold(ctx, robot, protocol.CommandRelease)
+	return c.commandConfirmed(ctx, robot, protocol.CommandRelease)
+}
+
+// Reset returns a simulated robot, or all that match a pattern, to the start, and begins a new trial.
+// It returns an error, beside the result, unless every robot and broker has confirmed.
+func (c *Client) Reset(ctx context.Context, robot string) (HoldResult, error) {
+	return c.commandConfirmed(ctx, robot, protocol.CommandReset)
 }
 
 // PausedBy returns the rules that a goal waits for, given the result of its Command, or nil.
 func PausedBy(result json.RawMessage) []string { return protocol.PausedBy(result) }
 
-func (c *Client) changeHold(ctx context.Context, robot, name string) (HoldResult, error) {
+func (c *Client) commandConfirmed(ctx context.Context, robot, name string) (HoldResult, error) {
 	text, err := c.Command(ctx, Command{Robot: robot, Name: name})
 	if err != nil {
 		return HoldResult{}, err

@@ -1,6 +1,7 @@
 package callboard_test
 
 import (
+	"bytes"
 	"io/fs"
 	"os"
 	"os/exec"
@@ -13,121 +14,145 @@ import (
 	"callboard/internal/testing/systemtest"
 )
 
-// manualRepository is the address of Callboard's repository in the manual's example.
-const manualRepository = "git.example.org/robots/callboard.git"
+// firstRobot is a program that uses each public package, and prints the robot of its first notification.
+const firstRobot = `package main
 
-// localRepository commits the checkout to a new repository. It returns an environment
-// in which git finds that repository at manualRepository, and cannot use a network.
-func localRepository(t *testing.T, checkout string) []string {
-	t.Helper()
-	git := systemtest.Program(t, "git")
-	host := t.TempDir()
-	hostName, path, _ := strings.Cut(manualRepository, "/")
-	repository := filepath.Join(host, path)
-	env := []string{
-		"GIT_CONFIG_GLOBAL=" + os.DevNull, "GIT_CONFIG_NOSYSTEM=1", "GIT_CONFIG_COUNT=4",
-		"GIT_CONFIG_KEY_0=url.file://" + filepath.ToSlash(host) + "/.insteadOf", "GIT_CONFIG_VALUE_0=https://" + hostName + "/",
-		"GIT_CONFIG_KEY_1=core.compression", "GIT_CONFIG_VALUE_1=0",
-		"GIT_CONFIG_KEY_2=protocol.allow", "GIT_CONFIG_VALUE_2=never",
-		"GIT_CONFIG_KEY_3=protocol.file.allow", "GIT_CONFIG_VALUE_3=always",
+import (
+	"context"
+	"fmt"
+	"log"
+
+	"callboard/bridge/beacon"
+	callboard "callboard/clients/go"
+	"callboard/player/iface"
+	"callboard/subscribe/protocol"
+)
+
+var _ = callboard.Config{Heard: beacon.Hear(beacon.ListenConfig{})}
+var _ = iface.SubtypeAnnotation
+
+func main() {
+	c, err := callboard.Dial(context.Background(), callboard.Config{})
+	if err != nil {
+		log.Fatal(err)
 	}
-	for _, args := range [][]string{
-		{"init", "--bare", "--initial-branch=main", repository},
-		{"--git-dir", repository, "--work-tree", ".", "add", "."},
-		{"--git-dir", repository, "--work-tree", ".", "-c", "user.name=Test", "-c", "user.email=test@example.org", "-c", "maintenance.auto=false", "commit", "-qm", "Test"},
-	} {
-		cmd := exec.CommandContext(t.Context(), git, args...)
-		cmd.Dir = checkout
-		cmd.Env = append(os.Environ(), env...)
-		if out, err := cmd.CombinedOutput(); err != nil {
-			t.Fatalf("git %q: %v\n%s", args, err, out)
+	defer c.Close()
+	s := callboard.Subscription{ID: "scan", Condition: "laser.min >= 0", Trigger: protocol.TriggerEvery}
+	if _, err := c.Subscribe(context.Background(), s); err != nil {
+		log.Fatal(err)
+	}
+	for e := range c.Events() {
+		if n, ok := e.(*callboard.Notification); ok {
+			fmt.Println(n.Robot)
+			return
 		}
 	}
-	return env
 }
+`
 
-// TestUsedByAnotherModule does what the manual shows: another module uses the client
-// by replace. Of other modules it downloads what the client imports, and no other.
+// TestUsedByAnotherModule follows the manual. The manual's program downloads only the modules
+// that the client imports.
 func TestUsedByAnotherModule(t *testing.T) {
 	systemtest.Require(t)
-	t.Run("repository", func(t *testing.T) { useFromAnotherModule(t, false) })
-	t.Run("checkout", func(t *testing.T) { useFromAnotherModule(t, true) })
+	checkout, err := filepath.Abs("../..")
+	if err != nil {
+		t.Fatal(err)
+	}
+	binary := systemtest.Callboard(t)
+	t.Run("exported", func(t *testing.T) { useFromAnotherModule(t, binary, "./callboard-go") })
+	t.Run("checkout", func(t *testing.T) { useFromAnotherModule(t, binary, checkout) })
 }
 
-func useFromAnotherModule(t *testing.T, hasCheckout bool) {
-	goes := func(dir string, env []string, args ...string) string {
+func useFromAnotherModule(t *testing.T, binary, library string) {
+	run := func(dir string, env []string, program string, args ...string) string {
 		t.Helper()
-		cmd := exec.CommandContext(t.Context(), "go", args...)
-		cmd.Dir, cmd.Env, cmd.Stderr = dir, append(os.Environ(), env...), t.Output()
+		cmd := exec.CommandContext(t.Context(), program, args...)
+		cmd.Dir = dir
+		cmd.Env = append(os.Environ(), env...)
+		cmd.Stderr = t.Output()
 		out, err := cmd.Output()
 		if err != nil {
-			t.Fatalf("go %s: %v", strings.Join(args, " "), err)
+			t.Fatalf("%s %s: %v", program, strings.Join(args, " "), err)
 		}
 		return strings.TrimSpace(string(out))
 	}
-	here, err := filepath.Abs("../..")
+	manual, err := os.ReadFile("../../docs/4-programs/go.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := strings.Fields(goes(here, nil, "list", "-deps", "-f", "{{with .Module}}{{if not .Main}}{{.Path}}@{{.Version}}{{end}}{{end}}", "./clients/go"))
-	slices.Sort(want)
-	want = slices.Compact(want)
-
-	text, err := os.ReadFile("../../docs/4-programs/go.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	var steps [][]string // as the manual has them
-	for _, m := range regexp.MustCompile(`(?m)^go (mod .*|get .*)$`).FindAllStringSubmatch(string(text), -1) {
-		step := m[1]
-		if hasCheckout {
-			step = strings.ReplaceAll(step, manualRepository+"@main", here)
-		}
-		steps = append(steps, strings.Fields(step))
-	}
-	if len(steps) == 0 {
-		t.Fatal("the manual does not say how another module uses the client")
-	}
-
-	dir, cache := t.TempDir(), t.TempDir()
+	dir := t.TempDir()
+	cache := t.TempDir()
 	env := []string{
-		"GOMODCACHE=" + cache, "GOPROXY=file://" + filepath.ToSlash(goes(here, nil, "env", "GOMODCACHE")) + "/cache/download",
+		"GOMODCACHE=" + cache, "GOPROXY=file://" + filepath.ToSlash(run(".", nil, "go", "env", "GOMODCACHE")) + "/cache/download",
 		"GOSUMDB=off", "GOFLAGS=-modcacherw -trimpath", "GOWORK=off",
 	}
-	if !hasCheckout {
-		env = append(env, localRepository(t, here)...)
-		env = append(env, "GONOPROXY=", string(regexp.MustCompile(`GOPRIVATE=\S+`).Find(text)))
+	programs := map[string]string{"go": "go", "callboard": binary}
+	for line := range strings.Lines(firstBlock(t, manual, "sh")) {
+		words := strings.Fields(line)
+		for i := range words {
+			words[i] = strings.Replace(words[i], "./callboard-go", library, 1)
+		}
+		run(dir, env, programs[words[0]], words[1:]...)
 	}
-	program := regexp.MustCompile("(?s)```go\n(.*?)```").FindSubmatch(text)
-	if program == nil {
-		t.Fatal("the manual shows no program")
+	writeMain(t, dir, firstBlock(t, manual, "go"))
+	run(dir, env, "go", "vet", ".")
+
+	want := strings.Fields(run(".", nil, "go", "list", "-deps", "-f", "{{with .Module}}{{if not .Main}}{{.Path}}@{{.Version}}{{end}}{{end}}", "."))
+	slices.Sort(want)
+	want = slices.Compact(want)
+	if got := downloadedModules(t, cache); !slices.Equal(got, want) {
+		t.Errorf("downloaded %q, expected %q", got, want)
 	}
-	if err := os.WriteFile(filepath.Join(dir, "main.go"), program[1], 0o600); err != nil {
+
+	writeMain(t, dir, firstRobot)
+	run(dir, env, "go", "mod", "tidy")
+	program := filepath.Join(dir, "watcher.exe")
+	run(dir, env, "go", "build", "-o", program, ".")
+	if got := run(dir, []string{"CALLBOARD_URL=" + startBroker(t)}, program); got != "r0" {
+		t.Errorf("the program printed %q, expected r0", got)
+	}
+	built, err := os.ReadFile(program)
+	if err != nil {
 		t.Fatal(err)
 	}
-	for _, step := range append(steps, []string{"vet", "."}) {
-		goes(dir, env, step...)
+	for _, name := range []string{"beacon", "callboard", "player", "problem", "protocol"} {
+		if bytes.Contains(built, []byte("\npackage "+name+"\n")) {
+			t.Errorf("the program contains the source of package %s", name)
+		}
 	}
-	if !hasCheckout {
-		version := goes(dir, env, "list", "-m", "-f", "{{.Replace.Version}}", "callboard")
-		want = append(want, manualRepository+"@"+version)
-		slices.Sort(want)
+}
+
+func firstBlock(t *testing.T, page []byte, language string) string {
+	t.Helper()
+	block := regexp.MustCompile("(?s)```" + language + "\n(.*?)```").FindSubmatch(page)
+	if block == nil {
+		t.Fatalf("the manual has no block of %s", language)
 	}
-	var got []string
+	return string(block[1])
+}
+
+func writeMain(t *testing.T, dir, source string) {
+	t.Helper()
+	if err := os.WriteFile(filepath.Join(dir, "main.go"), []byte(source), 0o600); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// downloadedModules returns the modules whose source is in a module cache, sorted, as PATH@VERSION.
+func downloadedModules(t *testing.T, cache string) []string {
+	t.Helper()
+	var modules []string
 	downloads := filepath.Join(cache, "cache", "download")
-	err = filepath.WalkDir(downloads, func(name string, _ fs.DirEntry, err error) error {
+	err := filepath.WalkDir(downloads, func(name string, _ fs.DirEntry, err error) error {
 		if module, found := strings.CutSuffix(name, ".zip"); found {
 			module, _ = filepath.Rel(downloads, module)
-			got = append(got, strings.Replace(filepath.ToSlash(module), "/@v/", "@", 1))
+			modules = append(modules, strings.Replace(filepath.ToSlash(module), "/@v/", "@", 1))
 		}
 		return err
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	slices.Sort(got)
-	t.Logf("downloaded: %q", got)
-	if !slices.Equal(got, want) {
-		t.Errorf("downloaded %q, expected %q", got, want)
-	}
+	slices.Sort(modules)
+	return modules
 }

@@ -43,9 +43,19 @@ func (f *Floats) UnmarshalJSON(text []byte) error {
 // subscription's, or if that selects nothing.
 func (n *Notification) Values(id string) (values map[string]any) {
 	for _, m := range n.Subscriptions {
-		if m.ID == id && json.Unmarshal(m.Values, &values) == nil {
-			return values
+		if m.ID != id {
+			continue
 		}
+		object, lists := n.packed.split(m.Values)
+		if json.Unmarshal(object, &values) != nil {
+			continue
+		}
+		for _, list := range lists {
+			if _, isMember := values[list.Name]; isMember {
+				values[list.Name] = boxNumbers(list.Numbers)
+			}
+		}
+		return values
 	}
 	return nil
 }
@@ -62,8 +72,15 @@ func (n *Notification) read(into any, mark string, interfaces ...string) bool {
 			f.SetFloat(math.NaN()) // null leaves it as it is
 		}
 	}
-	if len(interfaces) > 1 && !bytes.Contains(n.Reading, []byte(`"`+mark+`"`)) { // these readings hold no text
+	object, lists := n.packed.split(n.Reading)
+	if len(interfaces) > 1 && !bytes.Contains(object, []byte(`"`+mark+`"`)) { // these readings hold no text
 		return false
 	}
-	return protocol.Unmarshal(n.Reading, into) == nil
+	if protocol.Unmarshal(object, into) != nil {
+		return false
+	}
+	for _, list := range lists {
+		setFloats(v, list)
+	}
+	return true
 }

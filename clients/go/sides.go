@@ -176,19 +176,19 @@ func (c *Client) awaitActive(conn *connection) error {
 		return err
 	}
 	for {
-		text, err := conn.read()
+		message, err := conn.read()
 		if err != nil {
 			return err
 		}
 		var m protocol.Active
-		op, err := operation(text)
+		op, err := operation(message.text)
 		if err != nil {
 			return err
 		}
 		if c.listening.Store(true); op != protocol.OpActive {
 			continue // a newer broker may know more than this library
 		}
-		if err := json.Unmarshal(text, &m); err != nil {
+		if err := json.Unmarshal(message.text, &m); err != nil {
 			return err
 		}
 		c.mu.Lock()

@@ -6,7 +6,7 @@
 export function encodeBytes(data) {
   const bytes = data instanceof ArrayBuffer ? new Uint8Array(data) : data;
   if (!(bytes instanceof Uint8Array)) throw new TypeError("expected a Uint8Array or an ArrayBuffer");
-  return { $bytes: btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join("")) };
+  return { $bytes: bytes.toBase64() };
 }
 
 /**
@@ -17,7 +17,7 @@ export function encodeBytes(data) {
 export function decodeBytes(value) {
   if (value === null || typeof value === "string") return new TextEncoder().encode(value ?? "");
   if (typeof value === "object" && "$bytes" in value && typeof value.$bytes === "string" && Object.keys(value).length === 1) {
-    return Uint8Array.from(atob(value.$bytes), (character) => character.charCodeAt(0));
+    return Uint8Array.fromBase64(value.$bytes);
   }
   throw new TypeError('expected {"$bytes": "BASE64"} or a string');
 }

@@ -64,6 +64,8 @@ export interface Notification {
   index: number;
   /** s, as Player gives it. */
   time: number | null;
+  /** Counts the resets of the robot's world; 0 until the first. */
+  trial: number;
   subscriptions: Match[];
   /** Unless all subscriptions select: the object that conditions see, a Laser, Sonar, Position, … */
   reading?: any;
@@ -112,7 +114,7 @@ export interface Fault {
 
 /** A missing input and the robots that lack it. */
 export interface BlindCause {
-  /** no_device, no_reading, silent, stale, unseen, no_value, away, no_pose, other_robot or failed. A newer broker may have more. */
+  /** no_device, no_reading, silent, stale, unseen, no_value, away, no_pose, other_robot, resetting or failed. A newer broker may have more. */
   cause: string;
   /** The interface, device, field, other robot or error; "" if the cause needs none. */
   of: string;
@@ -157,7 +159,7 @@ export interface HoldEntry {
   since: number;
 }
 
-/** The result of hold, take and release. A name gives released, and a pattern robots, unreachable and ended. */
+/** The result of hold, take, release and reset. A name gives released, and a pattern robots, unreachable and ended. A reset always gives robots. */
 export interface HoldResult {
   warnings: string[];
   /** Confirms a hold's reason. */
@@ -266,8 +268,8 @@ export interface Config {
   window?: number;
   /** Whole seconds that the broker keeps the session without this client, if fewer than its own limit. */
   linger?: number;
-  /** The secret that the broker asks for. */
-  token?: string;
+  /** The secret that the broker asks for, or a function that returns it for each connection. */
+  token?: string | (() => string | undefined);
   /** Goes on where an earlier program was: what state() returned there, with its subscriptions. */
   resume?: State;
   /** Where the state outlives a page. A stored subscription goes on if it is subscribed again, by its id, before connect. */
@@ -475,6 +477,11 @@ export class Client {
   /** Ends the holds of a robot, or of all that match a pattern. It starts no motion. */
   release(robot: string, options?: { signal?: AbortSignal }): Promise<HoldResult>;
   /**
+   * Returns a simulated robot, or all that match a pattern, to the start, and begins a new trial.
+   * It rejects unless every robot and broker has confirmed.
+   */
+  reset(robot: string, options?: { signal?: AbortSignal }): Promise<HoldResult>;
+  /**
    * Sends a reading, and resolves once the broker has tested it. It is resent after a
    * reconnect or move, and tested once. An aborted reading may still be published.
    *
@@ -506,7 +513,7 @@ export class Client {
 
 /** What a broker, or the connection, could not do. */
 export class CallboardError extends Error {
-  /** Of a hold or release for a pattern that some robots or brokers did not confirm, or of an unconfirmed lock-out. */
+  /** Of a hold, release or reset that some robots or brokers did not confirm, or of an unconfirmed lock-out. */
   result?: HoldResult;
   /** As in the protocol, or taken_over, closed, lost, overtaken, bad_certificate. */
   readonly code: string;

@@ -50,10 +50,11 @@ export class Client extends Emitter {
     if (!whole.brokers?.length && globalThis.process?.env?.CALLBOARD_URL) whole.brokers = [globalThis.process.env.CALLBOARD_URL];
     if (!whole.brokers?.length) throw new TypeError("callboard: no broker URL given, and CALLBOARD_URL is not set");
     if (whole.anonymous && (whole.client || whole.store || whole.resume)) throw new TypeError("callboard: an anonymous client cannot have an id or a store");
-    if (!whole.WebSocket) throw new TypeError("callboard: WebSocket is not available: use Node 22 or later, node --experimental-websocket, or config.WebSocket");
+    if (!whole.WebSocket) throw new TypeError("callboard: WebSocket is not available: use Node 26 or later, or config.WebSocket");
     whole.brokers = whole.brokers.map(brokerURL);
     this.#session = new Session(whole);
     this.#roster = new Roster(whole);
+    if (typeof whole.token === "function") Object.defineProperty(whole, "token", { get: whole.token });
     const limits = { count: whole.queueCount, bytes: whole.queueBytes };
     this.#delivery = new Delivery(this.#session, (type) => Emitter.handlersOf(this, type), limits);
     this.#queue = new Queue({ ...limits, delivery: this.#delivery });
@@ -158,6 +159,7 @@ export class Client extends Emitter {
 
   async take(robot, ...options) { return requireConfirmed(await this.command({ robot, name: "take" }, ...options)); }
   async release(robot, ...options) { return requireConfirmed(await this.command({ robot, name: "release" }, ...options)); }
+  async reset(robot, ...options) { return requireConfirmed(await this.command({ robot, name: "reset" }, ...options)); }
 
   async publish(reading, options = {}, ...surplus) {
     const { confirmed } = await this.#session.publisher.start(reading, () => {

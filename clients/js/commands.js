@@ -1,5 +1,5 @@
 import { CallboardError, unavailable } from "./errors.js";
-import { cancels, isHalt } from "./halts.js";
+import { cancelledBy, cancels, endsMotions, isHalt, shareRobot } from "./halts.js";
 import { hasPattern } from "./hold.js";
 import { after } from "./tasks.js";
 
@@ -7,6 +7,7 @@ const maxInFlight = 56; // a broker accepts 64, but may still count some that it
 const maxQueued = 65536;
 const maxYield = 1; // s
 const defaultTTL = 2; // s, of a command without a key
+const resetTTL = 10; // s
 const drift = 200e-6; // the assumed limit on how much clock rates differ
 const keepClock = 30; // s that a reading is preferred to newer ones
 
@@ -45,7 +46,7 @@ function duration(m) {
  */
 function remaining({ message: m, issued }) {
   if (m.op !== "command" || ((m.name === "stop" || m.name === "hold") && !m.ttl)) return Infinity;
-  return Math.min(m.ttl || defaultTTL, duration(m)) - (now() - issued);
+  return Math.min(m.ttl || (m.name === "reset" ? resetTTL : defaultTTL), duration(m)) - (now() - issued);
 }
 
 /**
@@ -59,6 +60,12 @@ function parks(call) { return call.isStreamed && isHalt(call.message); }
  * @returns {boolean} whether a command was dropped in favour of a later one
  */
 export function isSuperseded({ code, message }) { return code === "unavailable" && message.includes("a later command of the same client"); }
+
+/**
+ * @param {{code: string, message: string}} error
+ * @returns {boolean} whether a broker dropped or interrupted a command for a later one
+ */
+export function isOvertaken(error) { return isSuperseded(error) || (error.code === "unavailable" && error.message.includes("of the same client interrupted it")); }
 
 /** Sends commands and lists in the order issued, and queues those that the broker would refuse. */
 export class Commands {
@@ -92,7 +99,7 @@ export class Commands {
     /** @type {Call} */
     const call = { message, fail, number: ++this.#counter, issued, isStreamed: streamed, queuedAt: issued, wasSent: false };
     const halts = isHalt(message);
-    if (halts) this.#cancelMotions(message);
+    if (endsMotions(message)) this.#cancelMotions(message);
     const isUrgent = halts && !this.#repeatsZero(call);
     this.#noteParking(call);
     const isNext = this.#queue.size === 0 && this.#inFlight.size < maxInFlight;
@@ -198,7 +205,7 @@ export class Commands {
    */
   #enqueue(call) {
     const m = call.message;
-    const last = call.isStreamed ? [...this.#queue].filter((other) => other.message.robot === m.robot).at(-1) : undefined;
+    const last = call.isStreamed ? [...this.#queue].filter((other) => shareRobot(m, other.message)).at(-1) : undefined;
     if (!last?.isStreamed || last.message.index !== m.index || (isHalt(last.message) && !isHalt(m))) {
       this.#queue.add(call);
       return;
@@ -219,7 +226,7 @@ export class Commands {
     for (const call of this.#queue) {
       if (call.wasSent || !cancels(halt, call.message)) continue;
       this.withdraw(call);
-      call.fail(new CallboardError({ code: "cancelled", message: `the command was not sent, because a later "${halt.name}" for "${halt.robot}" cancelled it` }));
+      call.fail(cancelledBy(halt));
     }
   }
 

@@ -1,5 +1,7 @@
 import { encode } from "./cbor.js";
 import { CallboardError, closeError, unavailable } from "./errors.js";
+import { openWebSocket } from "./handshake.js";
+import { subprotocols } from "./messages.js";
 
 const stagger = 250; // ms that a broker may take to answer before the next one is asked besides
 const normal = 1000; // the status of a close frame
@@ -42,20 +44,21 @@ export class Connection {
   #socket;
   #encode;
 
-  /** @param {{url: string, address: string, subprotocol: string, WebSocket: function, opened: function, ended: function}} config */
-  constructor({ url, address, subprotocol, WebSocket, opened, ended }) {
+  /** @param {{url: string, address: string, cbor: boolean, WebSocket: function, opened: function, ended: function}} config */
+  constructor({ url, address, cbor, WebSocket, opened, ended }) {
     this.url = url;
-    this.#encode = subprotocol.endsWith(".cbor") ? encode : JSON.stringify;
+    this.#encode = cbor ? encode : JSON.stringify;
     this.ended = ended;
     this.began = performance.now();
-    const socket = new WebSocket(address, subprotocol);
+    const offered = cbor ? [subprotocols.cbor] : [subprotocols.packed, subprotocols.json];
+    const socket = openWebSocket(WebSocket, address, offered);
     socket.binaryType = "arraybuffer";
     this.#socket = socket;
     let inTLSHandshake = url.startsWith("wss:");
     socket.onopen = () => {
       inTLSHandshake = false;
-      if (socket.protocol === subprotocol) return opened(this);
-      this.end(unavailable(`the server uses subprotocol "${socket.protocol}", expected ${subprotocol}: is this a Callboard broker?`));
+      if (offered.includes(socket.protocol)) return opened(this);
+      this.end(unavailable(`the server uses subprotocol "${socket.protocol}", expected ${offered.at(-1)}: is this a Callboard broker?`));
     };
     socket.onmessage = ({ data }) => {
       this.heard = performance.now();
@@ -71,6 +74,9 @@ export class Connection {
       explainTLSFailure(url, e, WebSocket === globalThis.WebSocket).then((error) => this.end(error));
     };
   }
+
+  /** @returns {string} the one that the broker chose */
+  get subprotocol() { return this.#socket.protocol; }
 
   /** @returns {number} bytes that wait for the network */
   get unwritten() { return this.#socket.bufferedAmount ?? 0; }

@@ -92,7 +92,7 @@ export class Delivery {
     for (const older of this.#unread.takePredecessors(item)) this.#session.handled(older);
   }
 
-  #hasNotifyHandler() { return [...this.#session.subscriptions.values()].some((s) => s.notify); }
+  #hasNotifyHandler() { return this.#session.withHandler.size > 0; }
 
   /** @param {string} type */
   #has(type) { return Boolean(this.#handlersOf(type)?.size); }
@@ -105,8 +105,7 @@ export class Delivery {
   /** Whether the notifications of every subscription have a listener. */
   #isListening() {
     if (this.#takesAll()) return true;
-    const subscriptions = [...this.#session.subscriptions.values()];
-    return subscriptions.length > 0 && subscriptions.every((s) => s.notify);
+    return this.#hasNotifyHandler() && this.#session.withHandler.size === this.#session.subscriptions.size;
   }
 
   /** @param {Item} item */

@@ -1,6 +1,6 @@
-import { isSuperseded } from "./commands.js";
+import { isOvertaken, isSuperseded } from "./commands.js";
 import { CallboardError, unavailable } from "./errors.js";
-import { isHalt } from "./halts.js";
+import { cancelledBy, cancels, endsMotions, isHalt, shareRobot } from "./halts.js";
 import { hasPattern, refusedByHold, requireConfirmed } from "./hold.js";
 
 const bound = 0.5; // s that a velocity outlasts the step that sent or extended it
@@ -13,6 +13,7 @@ const maxLaneOverlap = 12;
 const stopTTL = 1; // s
 const warnEvery = 10; // s, for each robot
 const tooSlow = `the loop did not renew it within ${bound} s`;
+const takesNoPattern = "a live loop renews the velocity of each robot, so it takes no pattern; name each robot";
 const renewedLate = "it was renewed too late, because the loop sends more commands than the connection carries";
 
 /** @typedef {import("./callboard.js").Command & {untimed?: boolean, streamed?: boolean}} Command */
@@ -28,13 +29,14 @@ const renewedLate = "it was renewed too late, because the loop sends more comman
  * @typedef {{command: Command, velocity?: Velocity, until: number}} Job
  */
 /**
- * One robot's commands, which are sent in order.
+ * Paces one robot's commands, so that a slow robot cannot fill the client's queue.
  * @typedef {object} Lane
  * @property {string} robot
- * @property {Job[]} jobs
+ * @property {Job[]} jobs that wait
  * @property {Job} [latest] to be queued
- * @property {Promise<void> | null} worker
- * @property {Set<Promise<void>>} overlap unanswered jobs that the worker no longer waits for
+ * @property {Job} [lastSent]
+ * @property {Job | null} awaited the next job waits for its answer
+ * @property {Set<Promise<void>>} unanswered
  * @property {Velocity | null} running
  * @property {boolean} goal one may be running
  * @property {number} warned
@@ -51,10 +53,6 @@ export class Drive {
   #send;
   /** @type {Map<string, Lane>} */
   #lanes = new Map();
-  /** @type {{command: Command, time: number}[]} a pattern waits for all lanes, and they wait for it */
-  #deferred = [];
-  /** @type {Lane | undefined} of the latest pattern */
-  #pattern;
   #mayOverlap;
   #isBacklogged;
   /** @type {Map<string, string[]>} */
@@ -86,32 +84,18 @@ export class Drive {
       lane.running = null;
       if (v.until < v.end) this.#interrupt(lane, v.why || tooSlow);
     }
-    for (const command of batch) this.#deferred.push({ command, time });
-    this.#startDeferred();
-    if (this.#deferred.length > 0) return; // they may end the velocities
+    const lanes = batch.map((command) => this.#start(command, time));
+    for (const lane of lanes) this.#advance(lane); // only now, because a step's velocity replaces its earlier one
     for (const lane of this.#lanes.values()) {
       const v = lane.running;
-      if (!v || lane.worker || v.until >= Math.min(v.end, time + extendBelow)) continue;
+      if (!v || lane.awaited || v.until >= Math.min(v.end, time + extendBelow)) continue;
       v.why ||= silent.get(lane.robot) ?? "";
       if (v.why) continue;
       v.until = Math.min(v.end, time + bound);
-      this.#queue(lane, { command: { robot: lane.robot, index: v.index, name: "extend" }, velocity: v, until: v.until });
+      lane.latest = { command: { robot: lane.robot, index: v.index, name: "extend" }, velocity: v, until: v.until };
+      this.#sendJob(lane, lane.latest);
     }
   }
-
-  /** Starts commands up to the first that must wait. */
-  #startDeferred() {
-    let started = 0;
-    for (const { command, time } of this.#deferred) {
-      if (this.#pattern?.worker || (hasPattern(command) && this.#workers().length > 0)) break;
-      this.#start(command, time);
-      started++;
-      if (hasPattern(command)) this.#pattern = this.#lanes.get(command.robot);
-    }
-    this.#deferred.splice(0, started);
-  }
-
-  #workers() { return [...this.#lanes.values()].flatMap((lane) => [lane.worker, ...lane.overlap]).filter(Boolean); }
 
   /** Returns the reductions and interruptions since the last call. */
   report() {
@@ -123,21 +107,25 @@ export class Drive {
 
   /** Stops the robots that the loop drives, and waits for all answers. */
   async halt() {
-    while (this.#deferred.length > 0) await Promise.all(this.#workers());
     const time = now();
     const lanes = [...this.#lanes.values()];
     for (const { robot, goal, running } of lanes) if (goal || (running && time < running.until)) this.#start({ robot, name: "stop", ttl: stopTTL }, time);
-    while (this.#workers().length > 0) await Promise.all(this.#workers());
+    for (const { unanswered } of lanes) while (unanswered.size > 0) await Promise.all(unanswered);
   }
 
   /**
    * @param {Command} command
    * @param {number} time
+   * @returns {Lane} the command's
    */
   #start(command, time) {
     const { robot, name, index, args = [] } = command;
-    const lane = this.#lanes.get(robot) ?? { robot, jobs: [], worker: null, overlap: new Set(), running: null, goal: false, warned: -Infinity, confirmedUntil: 0 };
+    const lane = this.#lanes.get(robot) ?? { robot, jobs: [], awaited: null, unanswered: new Set(), running: null, goal: false, warned: -Infinity, confirmedUntil: 0 };
     this.#lanes.set(robot, lane);
+    if (name === "velocity" && hasPattern(command)) {
+      this.#failed(lane, { command, until: 0 }, new CallboardError({ code: "bad_message", message: takesNoPattern }));
+      return lane;
+    }
     const lasts = name === "velocity" ? duration(args) : 0;
     if (lasts) {
       const speeds = [...args, 0, 0].slice(0, 3);
@@ -147,65 +135,87 @@ export class Drive {
       const last = lane.jobs.at(-1)?.velocity;
       if (last && last.index === index) lane.jobs.pop(); // it would be replaced at once
       this.#queue(lane, { command: { ...command, args: speeds, streamed: true, ...lasts === Infinity && { untimed: true } }, velocity, until: velocity.until });
-      return;
+      return lane;
     }
     if (["stop", "goto", "goal"].includes(name)) {
       lane.running = null;
       lane.goal ||= name !== "stop";
     }
     this.#queue(lane, { command, until: 0 });
+    return lane;
   }
 
   /**
+   * Adds a job to its lane, or sends it if it must not wait.
    * @param {Lane} lane
    * @param {Job} job
    */
   #queue(lane, job) {
+    const { command } = job;
+    const concerned = hasPattern(command) ? [...this.#lanes.values()] : [lane];
     lane.latest = job;
-    lane.jobs.push(job);
-    lane.worker ??= this.#work(lane);
-  }
-
-  /** @param {Lane} lane */
-  async #work(lane) {
-    while (lane.jobs.length > 0) {
-      await null; // the step's later commands may still replace the job
-      const job = /** @type {Job} */ (lane.jobs.shift());
-      const answer = this.#do(lane, job).catch((error) => this.#failed(lane, job, error));
-      if (!await this.#overlaps(lane, job, answer)) await answer;
+    if (command.name === "reset") for (const other of concerned) if (shareRobot(command, { robot: other.robot })) other.running = null;
+    if (endsMotions(command)) for (const other of concerned) this.#cancelMotions(other, command);
+    const isUrgent = isHalt(command) && !repeatsZero(lane, job);
+    if (isUrgent || hasPattern(command)) {
+      for (const other of concerned) this.#flush(other, command);
+      this.#sendJob(lane, job);
+    } else {
+      lane.jobs.push(job);
     }
-    lane.worker = null;
-    this.#startDeferred();
   }
 
   /**
+   * Removes the waiting jobs that would undo a halt. A velocity that the loop has replaced is no loss.
+   * @param {Lane} lane
+   * @param {Command} halt
+   */
+  #cancelMotions(lane, halt) {
+    for (const job of take(lane, (waiting) => cancels(halt, waiting))) {
+      if (!job.velocity || job.velocity === lane.running) this.#failed(lane, job, cancelledBy(halt));
+    }
+  }
+
+  /**
+   * Sends the waiting jobs of a command's robots, so that it follows them.
+   * @param {Lane} lane
+   * @param {Command} command
+   */
+  #flush(lane, command) {
+    for (const job of take(lane, (waiting) => shareRobot(command, waiting))) this.#sendJob(lane, job);
+  }
+
+  /**
+   * Sends a lane's next job, unless it must wait for an answer.
+   * @param {Lane} lane
+   */
+  #advance(lane) {
+    const job = lane.awaited ? undefined : lane.jobs.shift();
+    if (job) this.#sendJob(lane, job);
+  }
+
+  /**
+   * Passes a job to the client's queue, and later records its outcome.
    * @param {Lane} lane
    * @param {Job} job
-   * @param {Promise<void>} answer
-   * @returns {Promise<boolean>} whether the lane continues without the job's answer, because that is slow
    */
-  async #overlaps(lane, job, answer) {
-    if (hasPattern(job.command)) return false;
-    do {
-      if (await endsWithin(answer, streamInterval)) return false;
-    } while (!this.#mayPass(lane, job));
-    const forgotten = answer.then(() => {
-      lane.overlap.delete(forgotten);
-      this.#startDeferred();
+  #sendJob(lane, job) {
+    lane.lastSent = job;
+    lane.awaited = job;
+    const pacer = job.velocity && setInterval(() => {
+      if (lane.unanswered.size <= maxLaneOverlap && this.#mayOverlap(job.command)) stopWaiting();
+    }, streamInterval * 1000);
+    const stopWaiting = () => {
+      clearInterval(pacer);
+      if (lane.awaited !== job) return;
+      lane.awaited = null;
+      this.#advance(lane);
+    };
+    const answer = this.#do(lane, job).catch((error) => this.#failed(lane, job, error)).then(() => {
+      lane.unanswered.delete(answer);
+      stopWaiting();
     });
-    lane.overlap.add(forgotten);
-    return true;
-  }
-
-  /**
-   * A stop passes any job that may still be queued, and cancels it if it is a motion.
-   * @param {Lane} lane
-   * @param {Job} job
-   * @returns {boolean} whether the lane's next job may go before this one's answer
-   */
-  #mayPass(lane, job) {
-    if (this.#isBacklogged() && lane.jobs.some((next) => isHalt(next.command))) return true;
-    return job.velocity !== undefined && lane.overlap.size < maxLaneOverlap && this.#mayOverlap(job.command);
+    lane.unanswered.add(answer);
   }
 
   /**
@@ -243,6 +253,9 @@ export class Drive {
   #failed(lane, job, { code, message }) {
     const { command: { name }, velocity: v } = job;
     if (v && lane.latest !== job && isSuperseded({ code, message })) return; // the later command has its own answer
+    const isRepeated = lane.latest !== job && lane.latest?.command.name === name;
+    if (hasPattern(job.command) && isRepeated && isOvertaken({ code, message })) return; // likewise
+    const awaitedReset = code === "unavailable" && message.includes(" is being reset;") && name !== "reset";
     if (v && name === "extend") {
       v.why = `the broker did not extend it: ${message}`;
       if (code !== "conflict" || lane.running !== v) return;
@@ -254,6 +267,8 @@ export class Drive {
     } else if (v && ["unavailable", "overloaded", "lost"].includes(code)) {
       v.why = message;
       this.#interrupt(lane, v.why);
+    } else if (awaitedReset || (isOvertaken({ code, message }) && !hasPattern(job.command))) {
+      this.#interrupt(lane, message);
     } else {
       const refusal = new CallboardError({ code, message: `command "${name}" for robot "${lane.robot}": ${message}` });
       console.warn(`callboard: ${refusal.message}`); // the loop may have been left
@@ -274,18 +289,25 @@ export class Drive {
 }
 
 /**
- * @param {Promise<void>} promise
- * @param {number} seconds
- * @returns {Promise<boolean>}
+ * @param {Lane} lane
+ * @param {Job} halt
+ * @returns {boolean} whether it only renews the velocity of 0 that was sent last
  */
-function endsWithin(promise, seconds) {
-  return new Promise((resolve) => {
-    const timer = setTimeout(() => resolve(false), seconds * 1000);
-    void promise.then(() => {
-      clearTimeout(timer);
-      resolve(true);
-    });
-  });
+function repeatsZero({ lastSent }, halt) {
+  if (!lastSent?.velocity || !halt.velocity) return false;
+  return isHalt(lastSent.command) && lastSent.command.index === halt.command.index;
+}
+
+/**
+ * Removes the waiting jobs that match.
+ * @param {Lane} lane
+ * @param {(command: Command) => boolean} matches
+ * @returns {Job[]} those jobs
+ */
+function take(lane, matches) {
+  const taken = lane.jobs.filter((job) => matches(job.command));
+  lane.jobs = lane.jobs.filter((job) => !matches(job.command));
+  return taken;
 }
 
 /**

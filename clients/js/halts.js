@@ -1,12 +1,13 @@
 // Decides which commands bypass the queue, and which queued ones they cancel.
+import { CallboardError } from "./errors.js";
 import { hasPattern } from "./hold.js";
 
-/** @typedef {import("./commands.js").Message} Message */
+/** @typedef {{robot?: string, name?: string, index?: number, args?: readonly unknown[], interface?: string}} Message */
 
 const motions = ["velocity", "extend", "goto", "goal"];
 
 /**
- * @param {{name?: string, args?: readonly unknown[], interface?: string}} m
+ * @param {Message} m
  * @returns {boolean} whether it is a stop, a hold or a velocity of 0
  */
 export function isHalt(m) {
@@ -16,18 +17,41 @@ export function isHalt(m) {
 }
 
 /**
+ * @param {Message} m
+ * @returns {boolean} whether it cancels the queued motions of its robots. A reset does, but keeps its place in the queue.
+ */
+export function endsMotions(m) { return isHalt(m) || m.name === "reset"; }
+
+/**
  * @param {Message} halt
  * @param {Message} queued
  * @returns {boolean} whether the queued message would undo the halt that overtakes it
  */
 export function cancels(halt, queued) {
-  const { robot = "", name = "" } = queued;
+  const { name = "" } = queued;
   const isOtherDevice = halt.index !== undefined && queued.index !== undefined && halt.index !== queued.index;
   const undoes = halt.name === "hold" ? [...motions, "release", "take"].includes(name) : motions.includes(name) && !isOtherDevice;
-  if (!undoes || isHalt(queued)) return false;
-  const halted = { robot: halt.robot ?? "", name: halt.name ?? "" };
-  if (hasPattern({ robot, name })) return hasPattern(halted) || matches(robot, halted.robot); // two patterns may share a robot
-  return hasPattern(halted) ? matches(halted.robot, robot) : halted.robot === robot;
+  return undoes && !isHalt(queued) && shareRobot(halt, queued);
+}
+
+/**
+ * @param {Message} halt
+ * @returns {CallboardError} that of a command that it has cancelled
+ */
+export function cancelledBy({ name, robot }) {
+  return new CallboardError({ code: "cancelled", message: `the command was not sent, because a later "${name}" for "${robot}" cancelled it` });
+}
+
+/**
+ * @param {Message} first
+ * @param {Message} second
+ * @returns {boolean} whether they may name the same robot. Any two patterns may.
+ */
+export function shareRobot(first, second) {
+  const a = { robot: first.robot ?? "", name: first.name ?? "" };
+  const b = { robot: second.robot ?? "", name: second.name ?? "" };
+  if (hasPattern(b)) return hasPattern(a) || matches(b.robot, a.robot);
+  return hasPattern(a) ? matches(a.robot, b.robot) : a.robot === b.robot;
 }
 
 /**

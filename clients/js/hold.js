@@ -4,9 +4,9 @@ import { unavailable } from "./errors.js";
 
 /**
  * @param {{robot: string, name: string}} command
- * @returns {boolean} whether it is a stop, hold or release for a pattern of names
+ * @returns {boolean} whether it is for a pattern of names
  */
-export function hasPattern({ robot, name }) { return ["stop", "hold", "release"].includes(name) && /[*?[\\]/.test(robot); }
+export function hasPattern({ robot, name }) { return ["velocity", "stop", "hold", "release", "reset"].includes(name) && /[*?[\\]/.test(robot); }
 
 /**
  * @param {{code?: string, message?: string}} error

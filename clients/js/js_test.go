@@ -63,7 +63,7 @@ func runNode(t *testing.T, args ...string) string {
 // TestTypes: TypeScript takes the types, and programs by them that are right, and
 // refuses those that are wrong.
 func TestTypes(t *testing.T) {
-	runNode(t, typescript(t), "--noEmit", "--strict", "--target", "es2022", "--module", "nodenext", "--moduleResolution", "nodenext",
+	runNode(t, typescript(t), "--noEmit", "--strict", "--target", "es2026", "--module", "nodenext", "--moduleResolution", "nodenext",
 		"--typeRoots", t.TempDir(), "--skipLibCheck", "false", "testdata/types.ts")
 }
 

@@ -5,11 +5,15 @@
 
 import { decode, encode } from "./cbor.js";
 import { CallboardError } from "./errors.js";
+import { FrameError, unpack } from "./packed.js";
+
+export const subprotocols = { json: "callboard.v1", cbor: "callboard.v1.cbor", packed: "callboard.v1.packed" };
 
 export const previousSession = "~previous"; // the source of the gap after a restart without resume
 
 const maxHeartbeat = 3600; // s
 const maxMessage = 1 << 20; // bytes
+const bytesPerNumber = 4; // that a packed number adds to a message's size, since a short run can fill a long list
 
 const text = (v) => typeof v === "string" && v !== "";
 const whole = (v, least) => Number.isSafeInteger(v) && v >= least;
@@ -56,6 +60,7 @@ const fields = {
     ["interface", "a string", string],
     ["index", "a number from 0 to 65535", (v) => maybeWhole(v) && (v ?? 0) < 1 << 16],
     ["time", "a number", number],
+    ["trial", "a 32-bit non-negative integer", (v) => maybeWhole(v) && (v ?? 0) < 2 ** 32],
     ["subscriptions", "a list of objects with id", (v) => list(v, (s) => object(s) && text(s.id) && truth(s.state) && truth(s.blind))],
   ],
   gap: [
@@ -137,21 +142,34 @@ const fields = {
 
 /**
  * Reads a message. What a newer broker may say passes.
- * @returns {{message?: object, wrong?: string}} wrong: what is malformed, and what was expected
+ * @param {string | ArrayBuffer} data
+ * @param {string} subprotocol of the connection
+ * @returns {{message?: object, size?: number, wrong?: string}} size: bytes; wrong: what is malformed, and what was expected
  */
-export function read(data, cbor) {
-  if ((typeof data === "string") === cbor) return { wrong: cbor ? "a text message, expected CBOR" : "a binary message, expected text" };
+export function read(data, subprotocol) {
+  const isText = typeof data === "string";
+  const isPacked = !isText && subprotocol === subprotocols.packed;
+  const cbor = subprotocol === subprotocols.cbor;
+  if (!isPacked && isText === cbor) return { wrong: cbor ? "a text message, expected CBOR" : "a binary message, expected text" };
   let message;
+  let size = isText ? data.length : data.byteLength;
   try {
-    message = cbor ? decode(data) : JSON.parse(data);
-  } catch {
+    if (isPacked) {
+      const frame = unpack(data);
+      message = frame.message;
+      size += bytesPerNumber * frame.numbers;
+    } else {
+      message = cbor ? decode(data) : JSON.parse(data);
+    }
+  } catch (error) {
+    if (error instanceof FrameError) return { wrong: `a malformed packed frame: ${error.message}` };
     return { wrong: `a message that is not ${cbor ? "CBOR" : "JSON"}` };
   }
   if (!object(message) || !text(message.op)) return { wrong: "a message without op, expected an object that has one" };
   for (const [name, expected, right] of Object.hasOwn(fields, message.op) ? fields[message.op] : []) {
     if (!right(message[name], message)) return { wrong: `${message.op} with ${name} ${shown(message[name])}, expected ${expected}` };
   }
-  return { message };
+  return { message, size };
 }
 
 /** Whether a state that was stored is one: another program may have written it. */

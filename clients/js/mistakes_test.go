@@ -9,5 +9,5 @@ import (
 
 func TestMistakes(t *testing.T) {
 	systemtest.Require(t)
-	runNode(t, "--experimental-websocket", "testdata/mistakes.js", clienttest.Broker(t), clienttest.Untrusted(t), clienttest.Down(t))
+	runNode(t, "testdata/mistakes.js", clienttest.Broker(t), clienttest.Untrusted(t), clienttest.Down(t))
 }

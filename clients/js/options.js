@@ -87,7 +87,7 @@ export const shapes = {
     call: "Client", local: true,
     rules: {
       brokers: arrayOf(rule("a string or a URL", (v) => typeof v === "string" || v instanceof URL)),
-      client: orNull(string), anonymous: boolean, token: orNull(string), resume: orNull(object), choose: callback,
+      client: orNull(string), anonymous: boolean, token: orNull((v, name) => (typeof v === "function" ? "" : string(v, name))), resume: orNull(object), choose: callback,
       store: orNull(rule("an object with the methods load and save", (v) => typeof v.load === "function" && typeof v.save === "function")),
       sides: boolean, cbor: boolean, window: whole, linger: whole, connectTimeout: amount,
       backoff: (v, name) => arrayOf(amount)(v, name) || (v.length === 2 ? "" : `${name} has length ${v.length}; expected [least, most]`),

@@ -104,8 +104,7 @@ func checkInstall(t *testing.T, tsc, source, library string) {
 	if command == nil {
 		t.Fatal("the README lacks a tsc command")
 	}
-	// TypeScript 7 loads no @types by default. The first --types makes this compiler do the same; the last one wins.
-	args := []string{tsc, "--skipDefaultLibCheck", "--types", "callboard"}
+	args := []string{tsc, "--skipDefaultLibCheck"}
 	runIn(t, project, "node", append(args, strings.Fields(command[1])...)...)
 }
 

@@ -14,7 +14,7 @@ const maxBurst = 1024; // unconfirmed readings before the event loop gets a turn
 
 /**
  * @typedef {import("./connection.js").Connection} Connection
- * @typedef {{promise: Promise<void>, resolve: () => void, reject: (error: unknown) => void}} Outcome
+ * @typedef {PromiseWithResolvers<void>} Outcome
  * @typedef {{notice: Record<string, any>, sent: number, rejected: number, isOvertaken: boolean}} Device with the numbers of its
  *   latest such calls, and whether an earlier reading was resent without the one sent last
  * @typedef {{message: Record<string, any>, device: Device, call: number, size: number, admitted: Outcome, confirmed: Outcome}} Publication
@@ -249,8 +249,8 @@ function publishable(_key, value) {
 
 /** @returns {Outcome} */
 function outcome() {
-  const o = /** @type {Outcome} */ ({});
-  o.promise = new Promise((resolve, reject) => { Object.assign(o, { resolve, reject }); });
+  /** @type {Outcome} */
+  const o = Promise.withResolvers();
   o.promise.catch(() => {}); // the program may look at it later
   return o;
 }

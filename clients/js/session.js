@@ -25,6 +25,8 @@ export class Session {
   welcome = null; // the last one
   keepsBacklog = false; // an earlier process took notifications, so unread ones are neither acknowledged nor dropped
   subscriptions = new Map();
+  /** @type {Set<string>} the IDs of the subscriptions that have a `notify` handler */
+  withHandler = new Set();
   terms = new Terms();
   publisher = new Publisher(randomId());
   tasks;
@@ -226,12 +228,16 @@ export class Session {
     if (this.subscriptions.has(id)) throw new CallboardError({ code: "conflict", message: `subscription "${id}" is in use`, id });
     const s = this.#stored.delete(id) ? this.#restored(spec, handlers) : new Subscription(this, spec, handlers);
     this.subscriptions.set(id, s);
-    if (s.notify) this.#queue.listenerAdded();
+    if (s.notify) {
+      this.withHandler.add(id);
+      this.#queue.listenerAdded();
+    }
     return s.confirmed ? s : s.change("subscribe");
   }
 
   forget(id) {
     this.subscriptions.delete(id);
+    this.withHandler.delete(id);
     this.#queue.listenerAdded(); // all that remain may have handlers
     this.#belief?.forget([id], this.subscriptions.size === 0);
     if (this.subscriptions.size === 0) this.#robots.forget(); // the broker tells of no robots any more
@@ -257,7 +263,7 @@ export class Session {
 
   /** Takes what the broker sends. */
   receive(data) {
-    const { message: m, wrong } = read(data, this.#config.cbor);
+    const { message: m, size, wrong } = read(data, this.#connection.subprotocol);
     const broken = (why) => this.#connection.end(new CallboardError({ code: "bad_message", message: `the broker violated the protocol: ${why}` }));
     if (wrong) return broken(wrong);
     if (Math.max(this.#sequences.size, this.#robots.come.seen.size) > maxSources) return broken(`more than ${maxSources} sources`);
@@ -267,7 +273,6 @@ export class Session {
       if (m.op === "error") return this.#connection.end(this.#refused(new CallboardError(m)));
       return ["heartbeat", "active", "standby"].includes(m.op) ? undefined : broken(`${m.op} before welcome`);
     }
-    const size = data.byteLength ?? data.length;
     if (m.op === "reply" || m.op === "error" || m.op === "accepted") this.#commands.answered(m);
     switch (m.op) {
       case "notify": return this.#notified(m, size);
@@ -398,6 +403,7 @@ export class Session {
     s.prompt = this.#onlyLatest(m);
     if (skipped) m.skipped = skipped;
     else delete m.skipped;
+    m.trial ??= 0;
     const matched = (m.subscriptions ?? []).map((match) => this.subscriptions.get(match.id));
     this.#numbered(m, "notification", s, m.seq, { fresh, fault, given, size: 2 * size, matched });
   }

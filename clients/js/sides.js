@@ -109,7 +109,7 @@ export class Listener {
   }
 
   #saysActive(connection, data) {
-    const { message: m, wrong } = read(data, this.#config.cbor);
+    const { message: m, wrong } = read(data, connection.subprotocol);
     if (wrong) return connection.end(unavailable(`the broker violated the protocol: ${wrong}`));
     this.listening = true;
     if (m.op !== "active") return false;

@@ -16,12 +16,6 @@ import (
 	"callboard/internal/testing/systemtest"
 )
 
-// withEachWebsockets runs a test with a current websockets, and with the oldest supported one.
-func withEachWebsockets(t *testing.T, test func(t *testing.T, python string)) {
-	t.Run("current", func(t *testing.T) { test(t, systemtest.Python(t)) })
-	t.Run("oldest", func(t *testing.T) { test(t, systemtest.OldestPython(t)) })
-}
-
 func run(t *testing.T, name string, args ...string) string {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
@@ -45,14 +39,12 @@ func TestTypes(t *testing.T) {
 	if err != nil {
 		cache = os.TempDir()
 	}
-	withEachWebsockets(t, func(t *testing.T, python string) {
-		args := []string{
-			"-m", "mypy", "--strict", "--config-file=", "--python-version", "3.10", "--python-executable", python,
-			"--cache-dir", filepath.Join(cache, "callboard-tests", "mypy", t.Name()),
-			"callboard", "testdata/driver.py", "testdata/library_test.py", "testdata/typings.py",
-		}
-		run(t, systemtest.Python(t), append(args, examples...)...)
-	})
+	args := []string{
+		"-m", "mypy", "--strict", "--enable-error-code", "deprecated", "--config-file=",
+		"--cache-dir", filepath.Join(cache, "callboard-tests", "mypy", t.Name()),
+		"callboard", "testdata/driver.py", "testdata/library_test.py", "testdata/typings.py",
+	}
+	run(t, systemtest.Python(t), append(args, examples...)...)
 }
 
 // runSuite runs a file of unittest cases, and checks that each of them ran and passed.
@@ -63,7 +55,7 @@ func runSuite(t *testing.T, python, file string) string {
 		t.Fatal(err)
 	}
 	cases := strings.Count(string(source), " def test")
-	out := run(t, python, "-W", "error::ResourceWarning", file)
+	out := run(t, python, "-W", "error::ResourceWarning", "-W", "error::DeprecationWarning", file)
 	summary := regexp.MustCompile(fmt.Sprintf(`(?m)^Ran %d tests? in \S+\n\nOK$`, cases))
 	if cases == 0 || !summary.MatchString(out) {
 		t.Errorf("%s has %d tests, but not all of them ran and passed:\n%s", file, cases, out)
@@ -73,25 +65,24 @@ func runSuite(t *testing.T, python, file string) string {
 
 // TestPython runs what is written for Python's own test runner.
 func TestPython(t *testing.T) {
-	withEachWebsockets(t, func(t *testing.T, python string) {
-		out := runSuite(t, python, "testdata/library_test.py")
-		if strings.Contains(out, "destroyed") || strings.Contains(out, "unclosed") {
-			t.Errorf("something is left behind: %s", out)
-		}
-	})
+	out := runSuite(t, systemtest.Python(t), "testdata/library_test.py")
+	if strings.Contains(out, "destroyed") || strings.Contains(out, "unclosed") {
+		t.Errorf("something is left behind: %s", out)
+	}
 }
 
 func TestMistakes(t *testing.T) {
-	withEachWebsockets(t, func(t *testing.T, python string) {
-		t.Setenv("PYTHONPATH", ".")
-		t.Setenv("CALLBOARD_URL", clienttest.Broker(t))
-		t.Setenv("UNTRUSTED_URL", clienttest.Untrusted(t))
-		t.Setenv("DOWN_URL", clienttest.Down(t))
-		runSuite(t, python, "testdata/mistakes_test.py")
-	})
+	python := systemtest.Python(t)
+	t.Setenv("PYTHONPATH", ".")
+	t.Setenv("CALLBOARD_URL", clienttest.Broker(t))
+	t.Setenv("UNTRUSTED_URL", clienttest.Untrusted(t))
+	t.Setenv("DOWN_URL", clienttest.Down(t))
+	runSuite(t, python, "testdata/mistakes_test.py")
 }
 
 func TestOptions(t *testing.T) { runSuite(t, systemtest.Python(t), "testdata/options_test.py") }
+
+func TestPacked(t *testing.T) { runSuite(t, systemtest.Python(t), "testdata/packed_test.py") }
 
 func TestProxies(t *testing.T) {
 	python := systemtest.Python(t)

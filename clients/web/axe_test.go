@@ -20,7 +20,6 @@ func testAccessible(t *testing.T, chromium context.Context) {
 		b.brokers = row(1, 1)
 		b.tally = object{"programs": 1, "delivered": 1234, "lost": 0, "doubled": 0, "roams": 0, "recent": []object{{"program": "r1-guide", "from": "b1", "to": "b3", "took": 0.0123}}, "guides": object{"r1-guide": "r1"}}
 		b.subscriptions = []object{{"client": "c", "id": "near", "condition": "laser.min < 1", "broker": "b1", "attached": false, "matching": 2, "failed": true, "sequences": []object{}}}
-		b.replay = &replaying{At: 5, Length: 100, Speed: 1, Files: []string{"monday.mcap"}}
 		b.robots[2].state = "away"
 	})
 	p := open(t, chromium, b.server.URL)

@@ -136,6 +136,7 @@ func newBroker(t *testing.T, crew ...robot) *broker {
 		})
 	})
 	mux.HandleFunc("POST /api/why", b.serveWhy)
+	mux.HandleFunc("GET /api/token", func(w http.ResponseWriter, _ *http.Request) { b.answer(w, object{"token": ""}) })
 	b.serveReplay(mux)
 	mux.HandleFunc("GET /api/clips", func(w http.ResponseWriter, _ *http.Request) { b.answer(w, []object{}) })
 	for name, give := range map[string]func() any{"roam": func() any { return b.tally }, "adhoc": func() any { return b.field }, "standby": func() any { return b.standby }} {

@@ -18,6 +18,7 @@ import (
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/cdproto/input"
 	"github.com/chromedp/cdproto/log"
+	cdppage "github.com/chromedp/cdproto/page"
 	"github.com/chromedp/cdproto/runtime"
 	"github.com/chromedp/chromedp"
 )
@@ -60,7 +61,7 @@ type page struct {
 	mu       sync.Mutex
 	problems []string // what the page's console and the browser complained of
 
-	missingPlan string // see expectNoFloorPlan
+	failedLoad struct{ status, path string } // see expectFailedLoad
 }
 
 // open opens the page of a broker and waits until it is attached.
@@ -73,8 +74,7 @@ func open(t testing.TB, browser context.Context, url string) *page {
 }
 
 // visit opens any page. Tests share a tab, one after the other: a tab
-// costs more than most tests do, and each broker is an origin of its own, with
-// nothing stored.
+// costs more than most tests do.
 func visit(t testing.TB, browser context.Context, url string) *page {
 	t.Helper()
 	ctx, cancel := context.WithCancel(browser)
@@ -83,6 +83,7 @@ func visit(t testing.TB, browser context.Context, url string) *page {
 	if err := chromedp.Listen(ctx, p.listen); err != nil {
 		t.Fatal(err)
 	}
+	p.forgetOtherTests()
 	p.run(chromedp.Navigate(url))
 	t.Cleanup(func() {
 		p.run(chromedp.Navigate("about:blank"))
@@ -91,6 +92,26 @@ func visit(t testing.TB, browser context.Context, url string) *page {
 		}
 	})
 	return p
+}
+
+// forgetOtherTests empties an origin's storage when the test first loads it, because its broker
+// may have got the port of an earlier test's.
+func (p *page) forgetOtherTests() {
+	source := fmt.Sprintf(`if (origin !== "null" && sessionStorage.getItem("test") !== %[1]q) {
+		sessionStorage.clear();
+		localStorage.clear();
+		sessionStorage.setItem("test", %[1]q);
+	}`, p.t.Name())
+	added, err := chromedp.Call(p.ctx, cdppage.AddScriptToEvaluateOnNewDocument, cdppage.AddScriptToEvaluateOnNewDocumentParams{Source: source})
+	if err != nil {
+		p.t.Fatal(err)
+	}
+	p.t.Cleanup(func() {
+		script := cdppage.RemoveScriptToEvaluateOnNewDocumentParams{Identifier: added.Identifier}
+		if _, err := chromedp.Call(p.ctx, cdppage.RemoveScriptToEvaluateOnNewDocument, script); err != nil {
+			p.t.Error(err)
+		}
+	})
 }
 
 func (p *page) listen(event any) {
@@ -120,17 +141,21 @@ func (p *page) listen(event any) {
 
 // expectNoFloorPlan accepts the 404 with which a broker says that it has no plan of a world.
 // The browser logs that as an error.
-func (p *page) expectNoFloorPlan(world string) {
+func (p *page) expectNoFloorPlan(world string) { p.expectFailedLoad("404", "/api/worlds/"+world) }
+
+// expectFailedLoad accepts an HTTP status for a path, whenever the browser logs it.
+func (p *page) expectFailedLoad(status, path string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.missingPlan = "/api/worlds/" + world
+	p.failedLoad.status = status
+	p.failedLoad.path = path
 }
 
 func (p *page) complaints() []string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return slices.DeleteFunc(slices.Clone(p.problems), func(problem string) bool {
-		return p.missingPlan != "" && strings.Contains(problem, "404") && strings.HasSuffix(problem, p.missingPlan)
+		return p.failedLoad.path != "" && strings.Contains(problem, p.failedLoad.status) && strings.HasSuffix(problem, p.failedLoad.path)
 	})
 }
 
@@ -151,8 +176,8 @@ func (p *page) until(expression string) {
 	defer cancel()
 	poll := chromedp.Poll[bool]("("+expression+") === true", chromedp.WithPollingInterval(25*time.Millisecond), chromedp.WithPollingTimeout(patience))
 	_, err := chromedp.Run(ctx, poll)
-	// Just after a navigation, chromedp may still address the previous page.
-	for err != nil && strings.Contains(err.Error(), "Cannot find context") && ctx.Err() == nil {
+	// Just after a navigation, chromedp may still address the previous page. A reload also ends a poll.
+	for err != nil && (strings.Contains(err.Error(), "Cannot find context") || strings.Contains(err.Error(), "target navigated")) && ctx.Err() == nil {
 		_, err = chromedp.Run(ctx, poll)
 	}
 	if errors.Is(err, chromedp.ErrPollingTimeout) {

@@ -50,7 +50,7 @@ func testFailure(t *testing.T, chromium context.Context) {
 	p.look(1440, 900, 1, false)
 	p.says("#failure", failed.Message)
 	for _, selector := range []string{"#failure-seek", "#replay-time"} {
-		p.says(selector, fmt.Sprintf("0:%04.1f", failed.Time))
+		p.says(selector, fmt.Sprintf("%.3f s", failed.Time))
 	}
 	const rows = `callboard.plot?.loading === false && callboard.plot.rows.map((r) => r.expression + " " + r.thresholds)`
 	p.until(rows + `.slice(0, 3).join() === "laser.min 0.7,position.speed 0.2,time 15" && callboard.selected === "r1"`)

@@ -6,30 +6,22 @@ import (
 	"html"
 	"io/fs"
 	"net/url"
-	"os"
 	"path"
-	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 	"unicode"
 
-	"github.com/yuin/goldmark"
-	"github.com/yuin/goldmark/ast"
-	"github.com/yuin/goldmark/extension"
-	"github.com/yuin/goldmark/text"
+	"github.com/yuin/goldmark/v2/ast"
+	"github.com/yuin/goldmark/v2/extension"
+	"github.com/yuin/goldmark/v2/parser"
+	htmlrenderer "github.com/yuin/goldmark/v2/renderer/html"
+	"github.com/yuin/goldmark/v2/text"
+
+	"callboard/clients"
+	"callboard/docs"
 )
 
-const (
-	manualPrefix = "manual/"
-	manualIndex  = "docs/README.md"
-)
-
-// noManual takes the place of the index if no manual is on disk.
-const noManual = "# The manual is not installed\n\n" +
-	"The broker found no manual beside its executable. The manual starts at `docs/README.md` in Callboard's source tree. " +
-	"The Debian package installs it in `/usr/share/doc/callboard`.\n\n" +
-	"`callboard help` describes the commands, and `callboard help conditions` the condition language.\n"
+const manualPrefix = "manual/"
 
 const manualFrame = `<!doctype html>
 <html lang="en">
@@ -43,32 +35,11 @@ const manualFrame = `<!doctype html>
 <main>
 `
 
-// manual serves the manual from disk: manual/PATH.html is PATH.md, rendered, and
-// pictures are served as they are. It is not embedded, because docs holds no Go file.
-type manual struct {
-	folder string // holds docs/README.md; empty if no manual is installed
-}
+// manual holds the manual's sources, by their top folder in the source tree. It serves
+// PATH.md, rendered, as manual/PATH.html, and other files as they are.
+type manual map[string]fs.FS
 
-// findManual looks for the manual of an executable in a Debian package, and then in a checkout.
-func findManual(executable string) manual {
-	parent := filepath.Dir(filepath.Dir(executable))
-	folders := []string{filepath.Join(parent, "share", "doc", "callboard")}
-	if isCheckout(parent) {
-		folders = append(folders, parent)
-	}
-	for _, folder := range folders {
-		if _, err := os.Stat(filepath.Join(folder, manualIndex)); err == nil {
-			return manual{folder: folder}
-		}
-	}
-	return manual{}
-}
-
-// isCheckout tells Callboard's source from another project that happens to hold the executable.
-func isCheckout(folder string) bool {
-	module, err := os.ReadFile(filepath.Join(folder, "go.mod"))
-	return err == nil && slices.Contains(strings.Split(strings.ReplaceAll(string(module), "\r", ""), "\n"), "module callboard")
-}
+func embeddedManual() manual { return manual{"docs": docs.Files, "clients": clients.Files} }
 
 // Open implements fs.FS. It opens no folders.
 func (m manual) Open(name string) (fs.File, error) {
@@ -86,44 +57,25 @@ func (m manual) Open(name string) (fs.File, error) {
 		return nil, notFound
 	}
 	if isPage {
-		if content, err = renderPage(source, content); err != nil {
+		if content, err = m.renderPage(source, content); err != nil {
 			return nil, fmt.Errorf("rendering %s: %w", source, err)
 		}
 	}
 	return memoryFile{Reader: bytes.NewReader(content), name: path.Base(name)}, nil
 }
 
+// readSource returns a file by its path in the source tree.
 func (m manual) readSource(source string) ([]byte, error) {
-	if m.folder == "" && source == manualIndex {
-		return []byte(noManual), nil
-	}
-	if m.folder == "" || !isInManual(source) {
+	top, name, _ := strings.Cut(source, "/")
+	if m[top] == nil {
 		return nil, fs.ErrNotExist
 	}
-	root, err := os.OpenRoot(m.folder)
-	if err != nil {
-		return nil, err
-	}
-	defer root.Close()
-	return root.ReadFile(source)
-}
-
-// isInManual reports whether a file is served. A checkout may hold a user's tokens and recordings too.
-func isInManual(source string) bool {
-	if source == "README.md" || source == "CHANGELOG.md" {
-		return true
-	}
-	if !fs.ValidPath(source) || strings.Contains(source, `\`) {
-		return false
-	}
-	isInFolder := strings.HasPrefix(source, "docs/") || strings.HasPrefix(source, "clients/")
-	return isInFolder && slices.Contains([]string{".md", ".png", ".jpg", ".svg"}, path.Ext(source))
+	return fs.ReadFile(m[top], name)
 }
 
 // renderPage returns a Markdown file as an HTML document. Raw HTML is omitted.
-func renderPage(source string, markdown []byte) ([]byte, error) {
-	converter := goldmark.New(goldmark.WithExtensions(extension.Table))
-	document := converter.Parser().Parse(text.NewReader(markdown))
+func (m manual) renderPage(source string, markdown []byte) ([]byte, error) {
+	document := parser.New(parser.WithExtensions(extension.NewTableParser())).Parse(markdown)
 	title := ""
 	anchors := map[string]int{}
 	for _, node := range descendants(document) {
@@ -133,14 +85,15 @@ func renderPage(source string, markdown []byte) ([]byte, error) {
 			if title == "" {
 				title = heading
 			}
-			node.SetAttributeString("id", nextAnchor(heading, anchors))
+			node.SetAttribute("id", text.NewMultiLineValueFromString(nextAnchor(heading, anchors), text.IdentityDecoder))
 		case *ast.Link:
-			retarget(node, path.Dir(source))
+			m.retarget(node, markdown, path.Dir(source))
 		}
 	}
 	var page bytes.Buffer
 	fmt.Fprintf(&page, manualFrame, html.EscapeString(title), strings.Repeat("../", strings.Count(source, "/")+1))
-	if err := converter.Renderer().Render(&page, markdown, document); err != nil {
+	renderer := htmlrenderer.New(htmlrenderer.WithExtensions(extension.NewTableHTMLRenderer()))
+	if err := renderer.Render(&page, markdown, document); err != nil {
 		return nil, err
 	}
 	page.WriteString("</main>\n")
@@ -159,8 +112,11 @@ func descendants(parent ast.Node) []ast.Node {
 func plainText(parent ast.Node, markdown []byte) string {
 	var plain strings.Builder
 	for _, node := range descendants(parent) {
-		if part, ok := node.(*ast.Text); ok {
-			plain.Write(part.Value(markdown))
+		switch part := node.(type) {
+		case *ast.Text:
+			plain.WriteString(part.Value.Value(markdown))
+		case *ast.CodeSpan:
+			plain.WriteString(part.Value.Value(markdown))
 		}
 	}
 	return plain.String()
@@ -187,23 +143,23 @@ func nextAnchor(heading string, used map[string]int) string {
 
 // retarget points a relative link at the rendered page. A link to a file that is not
 // served becomes its text, followed by the file's path.
-func retarget(link *ast.Link, folder string) {
-	target, err := url.Parse(string(link.Destination))
+func (m manual) retarget(link *ast.Link, markdown []byte, folder string) {
+	target, err := url.Parse(link.Destination.Value(markdown))
 	if err != nil || target.IsAbs() || target.Path == "" {
 		return
 	}
 	source := path.Join(folder, target.Path)
-	if !isInManual(source) {
+	if _, err := m.readSource(source); err != nil {
 		parent := link.Parent()
 		for link.HasChildren() {
-			parent.InsertBefore(parent, link, link.FirstChild())
+			parent.InsertBefore(link, link.FirstChild())
 		}
-		parent.ReplaceChild(parent, link, ast.NewString([]byte(" ("+source+")")))
+		parent.ReplaceChild(link, ast.NewText(text.NewSingleLineValueFromString(" ("+source+")", text.IdentityDecoder)))
 		return
 	}
 	if stem, ok := strings.CutSuffix(target.Path, ".md"); ok {
 		target.Path = stem + ".html"
-		link.Destination = []byte(target.String())
+		link.Destination = text.NewSingleLineValueFromString(target.String(), text.IdentityDecoder)
 	}
 }
 

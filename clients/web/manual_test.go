@@ -1,13 +1,15 @@
 package web
 
 import (
+	"io/fs"
 	"net/http"
 	"net/http/httptest"
 	"os"
-	"path/filepath"
+	"path"
 	"regexp"
 	"strings"
 	"testing"
+	"testing/fstest"
 )
 
 const testedPage = "# A <i>page</i>\n\n" +
@@ -16,22 +18,10 @@ const testedPage = "# A <i>page</i>\n\n" +
 	"<script>alert(1)</script>\n\n" +
 	"| a |\n| --- |\n| `x < 1` |\n"
 
-// install writes a manual, and some files that are no part of it, into a folder.
-func install(t *testing.T, folder string) {
-	t.Helper()
-	for name, content := range map[string]string{
-		"README.md": "# Front", "docs/README.md": "# Index", "docs/start/page.md": testedPage, "clients/web/page.png": "picture",
-		"NOTES.md": "private", "docs/alerts.yml": "private", "docs/raw.html": "private", "site/plan.png": "private",
-	} {
-		file := filepath.Join(folder, name)
-		if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(file, []byte(content), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-}
+var testedManual = manual{"docs": fstest.MapFS{
+	"README.md":     {Data: []byte("# Index")},
+	"start/page.md": {Data: []byte(testedPage)},
+}}
 
 func get(m manual, path string) *httptest.ResponseRecorder {
 	answer := httptest.NewRecorder()
@@ -48,31 +38,39 @@ func TestHelpLinksToManual(t *testing.T) {
 	if link == nil {
 		t.Fatal("index.html has no link to the manual")
 	}
-	if _, err := FS().Open(string(link[1])); err != nil {
-		t.Error(err)
+	if page, err := fs.ReadFile(FS(), string(link[1])); err != nil || !strings.Contains(string(page), ">Callboard manual</h1>") {
+		t.Errorf("the link leads to %q, %v", page, err)
 	}
-	for _, c := range []struct{ what, executable, folder, module, want string }{
-		{"a Debian package", "bin/callboard", "share/doc/callboard", "", ">Index</h1>"},
-		{"a checkout", "build/callboard", ".", "module callboard\n", ">Index</h1>"},
-		{"another project", "bin/callboard", ".", "module lab\n", "is not installed"},
-		{"no manual", "bin/callboard", "elsewhere", "", "/usr/share/doc/callboard"},
-	} {
-		top := t.TempDir()
-		install(t, filepath.Join(top, c.folder))
-		if err := os.WriteFile(filepath.Join(top, "go.mod"), []byte(c.module), 0o644); err != nil {
-			t.Fatal(err)
+}
+
+// TestManualIsComplete looks for each page of docs, and for all that it links to or shows.
+func TestManualIsComplete(t *testing.T) {
+	files := FS()
+	reference := regexp.MustCompile(` (?:href|src)="([^"#:]+)["#]`)
+	targets := map[string]string{"manual/clients/PROTOCOL.html": "the index"}
+	err := fs.WalkDir(os.DirFS("../.."), "docs", func(source string, _ fs.DirEntry, err error) error {
+		stem, isPage := strings.CutSuffix(source, ".md")
+		if err != nil || !isPage {
+			return err
 		}
-		page := get(findManual(filepath.Join(top, c.executable)), string(link[1])).Body.String()
-		if !strings.Contains(page, c.want) {
-			t.Errorf("%s: no %q in\n%s", c.what, c.want, page)
+		page, err := fs.ReadFile(files, manualPrefix+stem+".html")
+		for _, match := range reference.FindAllSubmatch(page, -1) {
+			targets[path.Join(manualPrefix, path.Dir(source), string(match[1]))] = source
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for target, source := range targets {
+		if _, err := fs.Stat(files, target); err != nil {
+			t.Errorf("%s: %v", source, err)
 		}
 	}
 }
 
 func TestManualRendering(t *testing.T) {
-	m := manual{folder: t.TempDir()}
-	install(t, m.folder)
-	page := get(m, "manual/docs/start/page.html").Body.String()
+	page := get(testedManual, "manual/docs/start/page.html").Body.String()
 	for _, want := range []string{
 		`<title>A page · Callboard</title>`, `href="../../../manual.css"`,
 		`id="min_interval-and-more"`, `id="again"`, `id="again-1"`,
@@ -91,20 +89,8 @@ func TestManualRendering(t *testing.T) {
 }
 
 func TestManualServesNothingElse(t *testing.T) {
-	top := t.TempDir()
-	m := manual{folder: filepath.Join(top, "checkout")}
-	install(t, top)
-	install(t, m.folder)
-	if err := os.Symlink("../../NOTES.md", filepath.Join(m.folder, "docs", "outside.md")); err != nil {
-		t.Fatal(err)
-	}
-	for name, want := range map[string]string{"README.html": "text/html; charset=utf-8", "clients/web/page.png": "image/png"} {
-		if got := get(m, "manual/"+name).Header().Get("Content-Type"); got != want {
-			t.Errorf("%s: content type %q, want %q", name, got, want)
-		}
-	}
-	for _, name := range []string{"", "docs", "README.md", "NOTES.html", "docs/../NOTES.html", "docs/alerts.yml", "docs/raw.html", "docs/outside.html", "site/plan.png"} {
-		if _, err := m.Open("manual/" + name); !os.IsNotExist(err) {
+	for _, name := range []string{"", "docs", "docs/images", "docs/README.md", "docs/docs.go", "docs/../README.html", "clients/web/DESIGN.html"} {
+		if _, err := embeddedManual().Open("manual/" + name); !os.IsNotExist(err) {
 			t.Errorf("%q: %v, want no such file", name, err)
 		}
 	}

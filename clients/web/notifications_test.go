@@ -119,8 +119,8 @@ func testSeveral(t *testing.T, chromium context.Context) {
 	for range 4 {
 		b.step()
 	}
-	// Each step: r0's scan matches w3, r1's matches w1 and w3, as one. The first step also brings the states of w2.
-	p.until(`callboard.subscriptions.map((s) => s.count).join() === "4,2,8"`)
+	// Each step: r0's scan matches w3, r1's matches w1 and w3, as one. The first step also brings the states of w2, of which one is a match.
+	p.until(`callboard.subscriptions.map((s) => s.count).join() === "4,1,8"`)
 	p.until(`document.querySelectorAll("#notices .slip").length === 10`)
 	p.until(`document.querySelector("#notices .slip .state.is-true") !== null`)
 	if n := value[int](p, `document.querySelector('#notices .slip[data-robot="r1"]').querySelectorAll(".dot").length`); n != 2 {
@@ -138,7 +138,7 @@ func testSeveral(t *testing.T, chromium context.Context) {
 	p.condition("position.x > lazer")
 	p.until(`document.querySelector("#condition-marks mark")?.textContent === "lazer"`)
 	p.condition("laser.min < 1")
-	b.wait("the changed condition", func() bool { return b.one().subs["w2"].Condition == "laser.min < 1" })
+	b.wait("the changed condition", func() bool { return len(b.one().subs) == 3 && b.one().subs["w4"].Condition == "laser.min < 1" })
 	p.until(`callboard.subscriptions[1].condition === "laser.min < 1" && document.querySelector("#subscribe").textContent === "Subscribe"`)
 }
 

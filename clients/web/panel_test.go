@@ -63,16 +63,16 @@ func testCommands(t *testing.T, chromium context.Context) {
 	p.choose("r1")
 	p.run(chromedp.WaitVisible(chromedp.CSS("#drive-stick")))
 	p.click("#motors-off")
-	b.wait("motors off", func() bool { return len(b.commands) == 1 })
+	b.wait("motors off", func() bool { return len(b.commands) == 2 })
 	p.click("#motors-on")
-	b.wait("motors on", func() bool { return len(b.commands) == 2 })
+	b.wait("motors on", func() bool { return len(b.commands) == 3 })
 	p.until(`document.querySelector("#drive-answer").textContent === "motors on"`)
 	push := func(event string, x, y float64) {
 		p.run(chromedp.Evaluate[chromedp.Void](fmt.Sprintf(`{ const s = document.querySelector("#drive-stick"), box = s.getBoundingClientRect(); s.setPointerCapture = () => {};
 			s.dispatchEvent(new PointerEvent(%q, {pointerId: 7, pointerType: "touch", clientX: box.left + box.width / 2 * (1 + %v), clientY: box.top + box.height / 2 * (1 - %v)})); }`, event, x, y)))
 	}
 	push("pointerdown", 0, 0.5)
-	b.wait("a velocity, again and again", func() bool { return len(b.commands) >= 4 })
+	b.wait("a velocity, again and again", func() bool { return len(b.commands) >= 5 })
 	push("pointermove", 9, 0) // beyond the plate counts as its edge
 	b.wait("a turn", func() bool {
 		last := b.commands[len(b.commands)-1]
@@ -82,12 +82,15 @@ func testCommands(t *testing.T, chromium context.Context) {
 	push("pointerup", 0, 0)
 	b.wait("a stop", func() bool { return b.commands[len(b.commands)-1].Name == "stop" })
 	b.do(func() {
+		if first := b.commands[0]; first.Name != "stop" {
+			t.Errorf("Motors off begins with %+v, want a stop", first)
+		}
 		for i, want := range [][]any{{"off"}, {"on"}, {0.25, -0.0, 0.0, 1.0}} {
 			name := "motor_power"
 			if i == 2 {
 				name = "velocity"
 			}
-			if c := b.commands[i]; c.Robot != "r1" || c.Name != name || !cmp.Equal(c.Args, want) {
+			if c := b.commands[i+1]; c.Robot != "r1" || c.Name != name || !cmp.Equal(c.Args, want) {
 				t.Errorf("command %d is %+v, want %s %v to r1", i, c, name, want)
 			}
 		}

@@ -91,7 +91,7 @@ func testZones(t *testing.T, chromium context.Context) {
 		}
 	}
 	written := value[string](p, `document.querySelector("#zone-toml").value`)
-	if want := fmt.Sprintf("[zones]\n\"north door\" = [[%v, %v], [%v, %v], [%v, %v], [%v, %v]]\n", corners[0][0], corners[0][1], corners[1][0], corners[1][1], corners[2][0], corners[2][1], corners[3][0], corners[3][1]); written != want {
+	if want := fmt.Sprintf("\"north door\" = [[%v, %v], [%v, %v], [%v, %v], [%v, %v]]\n", corners[0][0], corners[0][1], corners[1][0], corners[1][1], corners[2][0], corners[2][1], corners[3][0], corners[3][1]); written != want {
 		t.Errorf("TOML %q, want %q", written, want)
 	}
 	p.seen("accent", corners[1][0], corners[1][1])

@@ -23,15 +23,14 @@ func testPausedMatches(t *testing.T, chromium context.Context) {
 	p.until(`callboard.subscriptions[0]?.count === 1 && callboard.notifications.listed === 1`)
 
 	// A reloaded page subscribes before it knows of the replay, and asks for the position in its address.
-	// That is 2.0 until the replay has begun, because the log's first timestamp is not its lowest.
-	p.until(`location.hash.includes("at=1.6") && location.hash.includes("condition=")`)
+	p.until(`location.hash.includes("at=31.6") && location.hash.includes("condition=")`)
 	p.run(chromedp.Reload())
 	p.until(`window.callboard?.subscriptions[0]?.count === 1`)
 
-	p.do(`location.hash = "at=2.3"`) // a seek to where laser:0 has the stamp 32.2
+	p.do(`location.hash = "at=32.2"`) // a seek to a stamp that both scanners have
 	p.until(`callboard.subscriptions[0].count > 1`)
 	p.condition("laser.time > 32.1")
-	p.until(`callboard.subscriptions[1]?.count === 1`)
+	p.until(`callboard.subscriptions[1]?.count === 2`)
 }
 
 // testEachScannerIsShown checks that a scanner whose stamps lag behind those of another still reaches the map.
@@ -48,7 +47,7 @@ func testEachScannerIsShown(t *testing.T, chromium context.Context) {
 	p.do(`window.subscribed = false; (async () => {
 		while (!subscribed) subscribed = (await fetch("/api/subscriptions").then((answer) => answer.text())).includes('"page.laser"');
 	})()`)
-	p.until(`subscribed && callboard.replay?.playing === false && callboard.robots[0]?.scans === 0`)
+	p.until(`subscribed && callboard.replay?.playing === false && callboard.isMomentShown && callboard.robots[0]?.scanTimes.join() === "29.6"`)
 
 	p.click("#replay-play")
 	p.until(`callboard.robots[0].scans === 2`)

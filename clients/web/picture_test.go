@@ -20,7 +20,7 @@ func testPictures(t *testing.T, chromium context.Context) {
 	p.until(`callboard.map.plan && callboard.subscriptions.length === 1`)
 	p.choose("r1")
 	p.until(`document.querySelector("#sensors canvas[title]") !== null && callboard.sensors.every((d) => d.rate > 0)`)
-	p.picture("testdata/robot.png")
+	p.picture("../../docs/images/robot.png")
 	p.look(1360, 800, 1, false)
 	p.click("#tab-conditions")
 	p.write("sonar.min < 1 and laser.l")
@@ -31,7 +31,7 @@ func testPictures(t *testing.T, chromium context.Context) {
 	p.look(1360, 800, 1, false)
 	p.says("#overview-count", "6")
 	p.click("#robots-matching-first")
-	p.picture("testdata/instances.png")
+	p.picture("../../docs/images/instances.png")
 }
 
 // testRoamPicture visits demo --roam, which the README shows too.

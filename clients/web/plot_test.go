@@ -3,6 +3,7 @@ package web_test
 import (
 	"context"
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -121,7 +122,7 @@ func testSharedPlot(t *testing.T, chromium context.Context) {
 	p.shot("plot-shared")
 	p.do(`URL.createObjectURL = (blob) => { window.exported = blob; return ""; }; HTMLAnchorElement.prototype.click = () => {}`)
 	p.click("#plot-export")
-	if got := value[string](p, `exported.text()`); !strings.Contains(got, ",position.stall\n") || !strings.Contains(got, ",r0,position2d:0,,,0\n") {
+	if got := value[string](p, `exported.text()`); !strings.Contains(got, ",position.stall\n") || !regexp.MustCompile(`,r0,ranger:0 position2d:0,[\d.]+,[01],0\n`).MatchString(got) {
 		t.Errorf("the export lacks a column for position.stall: %.300q", got)
 	}
 }

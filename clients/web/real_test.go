@@ -15,11 +15,12 @@ import (
 	"callboard/bridge"
 	"callboard/bridge/benchtest"
 	"callboard/clients/web"
+	"callboard/clients/web/bundle"
 	"callboard/sim/simtest"
 )
 
 func TestMain(m *testing.M) {
-	benchtest.ServeIfAsked(bridge.Config{Page: web.FS(), World: plan})
+	benchtest.ServeIfAsked(bridge.Config{Page: bundle.Of(web.FS()), World: plan})
 	os.Exit(m.Run())
 }
 
@@ -78,6 +79,7 @@ func testRealBroker(t *testing.T, chromium context.Context) {
 	p.until(`document.querySelector("#connection-text").textContent === "Connected to b1"`)
 	p.until(`callboard.robots.length === 1 && callboard.robots[0].x !== undefined && callboard.robots[0].scans === 1 && callboard.robots[0].body !== null`)
 	p.until(`callboard.map.world === "hall"`)
+	p.untilPackedFrame()
 
 	p.condition("position.x > -99 and lazer.min < 9")
 	p.until(`document.querySelector("#condition-marks mark")?.textContent === "lazer.min"`)
@@ -100,6 +102,15 @@ func testRealBroker(t *testing.T, chromium context.Context) {
 	p.until(`window.callboard?.connection === "attached" && callboard.subscriptions.length === 1 && callboard.subscriptions[0].live`)
 	p.goesOn("reloaded", session, 0)
 	p.shot("real")
+}
+
+// untilPackedFrame waits until a connection that acknowledges notifications receives a packed one.
+func (p *page) untilPackedFrame() {
+	p.t.Helper()
+	p.do(`const send = WebSocket.prototype.send;
+		const note = ({ target, data }) => { window.gotPackedFrame ||= target.protocol === "callboard.v1.packed" && data instanceof ArrayBuffer; };
+		WebSocket.prototype.send = function (data) { this.addEventListener("message", note); send.call(this, data); };`)
+	p.until(`window.gotPackedFrame === true`)
 }
 
 // goesOn waits until the page is attached in its session, notifications come,

@@ -36,6 +36,9 @@ func (b *broker) serveReplay(mux *http.ServeMux) {
 			b.answer(w, b.replay)
 		})
 	})
+	for path, answer := range map[string]any{"stretches": []object{}, "moment": []object{}, "matches": object{"notifications": []object{}, "skipped": 0, "earlier": object{}, "until": 1e12}} {
+		mux.HandleFunc("POST /api/replay/"+path, func(w http.ResponseWriter, _ *http.Request) { b.answer(w, answer) })
+	}
 	mux.HandleFunc("POST /api/replay/found", func(w http.ResponseWriter, r *http.Request) {
 		var asked map[string]any
 		if err := json.NewDecoder(r.Body).Decode(&asked); err != nil {
@@ -66,7 +69,7 @@ func testReplayBar(t *testing.T, chromium context.Context) {
 	p.look(1440, 900, 1, false)
 	b.attached()
 	b.step()
-	p.until(`callboard.replay?.at === 5 && !document.querySelector("#replay").hidden && document.querySelector("#replay-time").textContent === "0:05.0 of 1:40.0"`)
+	p.until(`callboard.replay?.at === 5 && !document.querySelector("#replay").hidden && document.querySelector("#replay-time").textContent === "5.000 s of 100.000 s"`)
 	p.until(`document.querySelector("#replay-files").textContent === "monday.mcap" && document.querySelector("#replay-play").getAttribute("aria-label") === "Pause"`)
 	asked := func(what string, check func(r *replaying) bool) {
 		t.Helper()
@@ -77,7 +80,7 @@ func testReplayBar(t *testing.T, chromium context.Context) {
 	p.until(`document.querySelector("#replay-play").getAttribute("aria-label") === "Play"`)
 	p.run(chromedp.Focus(chromedp.CSS("#replay-at")), chromedp.KeyEvent(kb.End))
 	asked("the end, by a key", func(r *replaying) bool { return r.At == 100 })
-	p.until(`document.querySelector("#replay-at").getAttribute("aria-valuetext") === "1:40.0 of 1:40.0"`)
+	p.until(`document.querySelector("#replay-at").getAttribute("aria-valuetext") === "100.000 s of 100.000 s"`)
 	p.run(chromedp.Evaluate[chromedp.Void](`{ const s = document.querySelector("#replay-speed"); s.value = "4"; s.dispatchEvent(new Event("change")); }`))
 	asked("the speed", func(r *replaying) bool { return r.Speed == 4 })
 
@@ -95,11 +98,18 @@ func testReplayBar(t *testing.T, chromium context.Context) {
 	p.shot("replaybar")
 	p.run(chromedp.Evaluate[chromedp.Void](`{ const c = document.querySelector("#replay-marks"), box = c.getBoundingClientRect(); c.dispatchEvent(new MouseEvent("click", { clientX: box.left + box.width / 4, clientY: box.top + 3 })); }`))
 	asked("a quarter, by a click", func(r *replaying) bool { return r.At > 24 && r.At < 26 })
+	for _, width := range []int64{390, 1440} {
+		for _, dark := range []bool{true, false} {
+			p.look(width, 900, 1, dark)
+			p.until(fmt.Sprintf(`matchMedia("(prefers-color-scheme: dark)").matches === %v`, dark))
+			p.accessible("a replay")
+		}
+	}
 	// A changed condition is searched for anew, one that has ended goes.
 	p.click(`.card[data-id="w1"] button[aria-label^="Change"]`)
 	p.condition("laser.min < 9")
 	b.wait("another search", func() bool { return len(b.searched) == 2 && b.searched[1]["condition"] == "laser.min < 9" })
-	p.click(`.card[data-id="w1"] button[aria-label^="Unsubscribe"]`)
+	p.click(`.card[data-id="w2"] button[aria-label^="Unsubscribe"]`)
 	p.until(`callboard.replay.found.length === 0`)
 	for _, width := range []int64{320, 390, 768} {
 		p.look(width, 844, 1, false)

@@ -83,7 +83,8 @@ func testStandbyDemo(t *testing.T, chromium context.Context) {
 	p.says(".card-options", "rising")
 	p.until(`callboard.subscriptions[0].condition === "laser.front < 0.6" && callboard.subscriptions[0].live`)
 	p.until(`callboard.robots[0]?.x !== undefined`)
-	p.expectNoFloorPlan("cave") // the sides read Player servers by address, so they have no world file
+	p.until(`Boolean(callboard.map.plan)`)
+	p.expectNoFloorPlan("cave") // a side may not have fetched it from the simulator at the first request
 }
 
 // testTakeover switches sides under the web UI, reloads it from the standby, and kills that side.

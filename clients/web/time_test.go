@@ -3,6 +3,9 @@ package web_test
 import (
 	"context"
 	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/chromedp/chromedp"
@@ -48,18 +51,24 @@ func testReadingTime(t *testing.T, chromium context.Context) {
 	p.until(`document.querySelector('#sensors [data-device="laser:0"] summary .number')?.textContent === "75/s"`)
 }
 
+// testReplayClock checks that a log with Unix time has the timestamps of query, and that a seek counts no match twice.
 func testReplayClock(t *testing.T, chromium context.Context) {
-	const start = 1.2e9
-	b := newBroker(t, three()...)
-	b.do(func() { b.replay = &replaying{Start: start, At: 70, Length: 100, Speed: 1, Files: []string{"a.log"}} })
-	p := watchAlways(t, chromium, b)
-	p.until(`callboard.replay !== null`)
-	b.burst(start+60, start+70)
-	p.until(bars + ` === "10" && document.querySelector("#notices time")?.textContent === "1:10.00"`)
-	p.until(`document.querySelector("#time").ariaLabel.startsWith("Timeline from 0:10.0 to 1:10.0")`)
-	b.do(func() { b.replay.At = 65 })
-	b.burst(start+63, start+65) // a seek: these are not counted twice
-	p.until(bars + ` === "5" && document.querySelector("#time-count").textContent === "11 in 1 row"`)
+	var log strings.Builder
+	log.WriteString("## Player version 3.0.2\n## File version 0.3.0\n")
+	for step := range 201 {
+		fmt.Fprintf(&log, "%.3f 16777343 6665 position2d 00 001 001 %.1f 0 0 0 0 0 0\n", 1.2e9+float64(step)/2, float64(step)/2)
+	}
+	file := filepath.Join(t.TempDir(), "unix.log")
+	if err := os.WriteFile(file, []byte(log.String()), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	p := open(t, chromium, command(t, built(t), 1, "view", file, "--at", "+70", "--listen", "127.0.0.1:0")[0])
+	p.look(1440, 900, 1, false)
+	p.condition("position.x >= 60")
+	p.until(`document.querySelector("#time-count").textContent === "21 in 1 row" && document.querySelector("#notices time")?.textContent === "1200000070.000 s"`)
+	p.until(`document.querySelector("#time").ariaLabel.startsWith("Timeline from 1200000010.0 s to 1200000070.0 s")`)
+	p.slide(65)
+	p.until(`document.querySelector("#time-count").textContent === "11 in 1 row" && location.hash.includes("at=1200000065.0")`)
 }
 
 func testClocks(t *testing.T, chromium context.Context) {

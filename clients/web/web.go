@@ -1,6 +1,6 @@
 // Package web is the page that a broker serves at /: the world and its robots
 // moving, a box for conditions, and the notifications as they come. Plain ES
-// modules without a build step; nothing is loaded from elsewhere, and there is
+// modules, which package bundle joins at run time; nothing is loaded from elsewhere, and there is
 // no inline script or style, so a strict Content-Security-Policy holds: default-src
 // 'none' and 'self' for script, style, img and connect. It stands on the client
 // library of package js. See DESIGN.md.
@@ -10,7 +10,6 @@ import (
 	"embed"
 	"errors"
 	"io/fs"
-	"os"
 	"slices"
 	"strings"
 
@@ -23,17 +22,13 @@ import (
 var Files embed.FS
 
 // FS returns the page's files, rooted where index.html is, and among them those of
-// the client library. The installed manual is under manual/, which is not listed.
+// the client library. The manual is under manual/, which is not listed.
 func FS() fs.FS {
 	root, err := fs.Sub(Files, "static")
 	if err != nil {
 		panic(err) // "static" is a valid path: fs.Sub fails for nothing else
 	}
-	var installed manual
-	if executable, err := os.Executable(); err == nil {
-		installed = findManual(executable)
-	}
-	return both{both{root, js.Files}, installed}
+	return both{withDigest(both{root, js.Files}), embeddedManual()}
 }
 
 // both is two file systems in one. Of a name that both have, the first one's counts.

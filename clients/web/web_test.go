@@ -76,7 +76,7 @@ func TestReferences(t *testing.T) {
 		for _, m := range pattern.FindAllStringSubmatch(body, -1) {
 			target := path.Join(path.Dir(name), m[1])
 			if strings.HasPrefix(target, "api/") || strings.HasPrefix(target, "manual/") {
-				continue // the broker's, or on disk
+				continue // the broker's, or rendered
 			}
 			if _, ok := files[target]; !ok {
 				t.Errorf("%s names %q, which is not in the page", name, m[1])

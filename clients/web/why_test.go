@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 )
 
@@ -105,4 +106,24 @@ func testWhyFails(t *testing.T, chromium context.Context) {
 	p.problems = slices.DeleteFunc(p.problems, func(problem string) bool {
 		return strings.Contains(problem, "status of 403")
 	})
+}
+
+// testWhyFollowsDriving disables the regular requests, so that only driving can renew the explanation.
+func testWhyFollowsDriving(t *testing.T, chromium context.Context) {
+	b := newBroker(t, three()...)
+	var answers atomic.Int32
+	b.do(func() {
+		b.why = func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintf(w, `{"summary": "%d"}`, answers.Add(1)) }
+	})
+	p := open(t, chromium, b.server.URL)
+	b.attached()
+	b.step()
+	p.do(`const wait = setTimeout; window.setTimeout = (run, delay) => (delay === 1000 && /poll/.test(run) ? 0 : wait(run, delay))`)
+	p.choose("r0")
+	const shown = `Number(document.querySelector("#robot-why-summary").textContent)`
+	p.until(shown + ` === 1`)
+	p.keyEvent("keyDown", "ArrowLeft")
+	p.until(shown + ` === 10`) // at once, and 8 times while the robot gains speed
+	p.keyEvent("keyUp", "ArrowLeft")
+	p.until(shown + ` > 10`)
 }

@@ -14,7 +14,7 @@ int main() try {
   while (!interrupted) {
     const auto event = client.next(std::chrono::milliseconds(100));
     if (event && event->is_match()) {
-      std::cout << event->robot() << ' ' << event->time() << ' ' << event->values(near.id).at("min") << std::endl;
+      std::cout << event->robot() << ' ' << event->time() << ' ' << event->values(near.id).at("min") << '\n' << std::flush;
     }
   }
 } catch (const std::exception& error) {

@@ -9,7 +9,7 @@ namespace callboard::detail {
 
 // Received events go into hello, so that none comes twice. Handled events go into the saved
 // state, because the queue ends with the program.
-enum Stage { received, handled };
+enum Stage : std::uint8_t { received, handled };
 
 // Belief sums up the events at one stage. Events have serial numbers, so that one that is
 // still queued cannot affect a later subscription or session.

@@ -37,13 +37,13 @@ bool holds(const Match& match) { return match.state.value_or(true); }
 const std::string& Event::type() const { return message_->type; }
 const std::string& Event::robot() const { return message_->robot; }
 double Event::time() const { return message_->time; }
+std::uint64_t Event::trial() const { return message_->trial; }
 const Json& Event::json() const { return message_->json(); }
 const Json& Event::reading() const { return message_->reading(); }
-bool Event::is_match() const { return std::any_of(message_->matches.begin(), message_->matches.end(), holds); }
+bool Event::is_match() const { return std::ranges::any_of(message_->matches, holds); }
 
 bool Event::is_match(const std::string& subscription) const {
-  const auto& matches = message_->matches;
-  return std::any_of(matches.begin(), matches.end(), [&](const Match& match) { return match.id == subscription && holds(match); });
+  return std::ranges::any_of(message_->matches, [&](const Match& match) { return match.id == subscription && holds(match); });
 }
 
 const Json& Event::values(const std::string& subscription) const {
@@ -119,7 +119,7 @@ Reply Client::start_publish(const std::string& robot, const Json& reading, const
   }
 }
 
-Json Client::list(const std::string& what) { return list_partial(what)["items"]; }
+Json Client::list(const std::string& what) { return std::move(list_partial(what)["items"]); }
 
 Json Client::list_partial(const std::string& what) {
   const Json message = {{"op", "list"}, {"what", what}};

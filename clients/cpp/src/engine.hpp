@@ -26,7 +26,7 @@ inline int fork_depth() {
   return depth;
 }
 
-// Engine runs the network thread. One mutex guards the session and the roamer.
+// Engine runs the network thread. One mutex guards the session, the roamer and is_closing_.
 class Engine {
  public:
   explicit Engine(Config config)
@@ -99,7 +99,7 @@ class Engine {
   void close() {
     {
       const auto lock = enter();
-      session_.end({"closed", "the client is closed"});
+      is_closing_ = true;
     }
     network_.wake();
     std::call_once(joined_, [this] { thread_.join(); });
@@ -134,12 +134,21 @@ class Engine {
     if (was_empty && !session_.link.outbox.empty()) network_.wake();
   }
 
+  // Completes the closing handshakes before next or a waiting call reports the close: the program may then exit,
+  // and a broker that misses the close frame ends its plain velocities. The caller holds the mutex.
+  void stop() {
+    roamer_.close_connections();
+    network_.drain();
+    session_.end({"closed", "the client is closed"});
+    roamer_.reject_moves(*session_.ended);
+  }
+
   // Reports whether the session continues.
   bool advance() {
     auto lock = enter();
-    if (!session_.ended) roamer_.advance();
-    const bool ended = session_.ended.has_value();
-    if (ended) roamer_.stop();
+    if (!is_closing_ && !session_.ended) roamer_.advance();
+    const bool ended = is_closing_ || session_.ended.has_value();
+    if (ended) stop();
     const bool readable = ended || !session_.inbox.empty();
     lock.unlock();
     if (readable) readable_.notify_all();
@@ -156,7 +165,6 @@ class Engine {
       lock.unlock();
       advance();
     }
-    network_.drain();
   }
 
   const Config config_;
@@ -164,6 +172,7 @@ class Engine {
   Network network_;
   Session session_;
   Roamer roamer_;
+  bool is_closing_ = false;
   std::mutex mutex_;
   std::condition_variable readable_;
   std::condition_variable advanced_;

@@ -28,11 +28,11 @@ std::vector<std::size_t> victims(const Items& items, Load bound) {
     if (items[index].group.empty()) continue;
     Load& load = held[items[index].group];
     load.count++;
-    load.bytes += items[index].event->text.size();
+    load.bytes += items[index].event->size();
     shares[index] = std::max(ratio(load.count, bound.count), ratio(load.bytes, bound.bytes));
     order.push_back(index);
   }
-  std::sort(order.begin(), order.end(), [&](std::size_t a, std::size_t b) { return std::pair(-shares[a], a) < std::pair(-shares[b], b); });
+  std::ranges::sort(order, [&](std::size_t a, std::size_t b) { return std::pair(-shares[a], a) < std::pair(-shares[b], b); });
   return order;
 }
 

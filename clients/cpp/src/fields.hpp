@@ -3,7 +3,9 @@
 
 #include <algorithm>
 #include <cmath>
+#include <format>
 #include <limits>
+#include <string_view>
 
 #include <callboard/callboard.hpp>
 
@@ -18,17 +20,17 @@ inline const Json& null_json() {
 }
 
 // Returns null for an absent field. A loop over null is empty.
-inline const Json& field(const Json& object, const std::string& name) {
+inline const Json& field(const Json& object, std::string_view name) {
   const auto found = object.find(name);
   return found == object.end() ? null_json() : *found;
 }
 
-inline std::string string_field(const Json& object, const std::string& name) {
+inline std::string string_field(const Json& object, std::string_view name) {
   const Json& value = field(object, name);
   return value.is_string() ? value.get<std::string>() : "";
 }
 
-inline double number_field(const Json& object, const std::string& name, double absent = 0) {
+inline double number_field(const Json& object, std::string_view name, double absent = 0) {
   const Json& value = field(object, name);
   return value.is_number() ? value.get<double>() : absent;
 }
@@ -46,22 +48,22 @@ inline bool is_positive(const Json& value) { return is_counter(value) && value >
 inline bool is_attachment(const Json& value) { return is_counter(value) && value < max_counter; }
 inline bool is_index(const Json& value) { return is_counter(value) && value <= 65535; }
 
-inline std::uint64_t counter_field(const Json& object, const std::string& name) {
+inline std::uint64_t counter_field(const Json& object, std::string_view name) {
   const Json& value = field(object, name);
   return is_counter(value) ? value.get<std::uint64_t>() : 0;
 }
 
 template <Predicate accepts>
 bool is_list(const Json& value) {
-  return value.is_array() && std::all_of(value.begin(), value.end(), accepts);
+  return value.is_array() && std::ranges::all_of(value, accepts);
 }
 
 template <Predicate accepts>
 bool is_map(const Json& value) {
-  return value.is_object() && std::all_of(value.begin(), value.end(), accepts);
+  return value.is_object() && std::ranges::all_of(value, accepts);
 }
 
-enum Presence { may_be_absent, required };
+enum Presence : std::uint8_t { may_be_absent, required };
 
 struct FieldRule {
   const char* name;
@@ -95,8 +97,8 @@ class Answer {
  public:
   Reply reply() { return Reply(promise_.get_future()); }
 
-  void resolve(const Json& value) {
-    if (!settled_) promise_.set_value({{"result", value}});
+  void resolve(Json value) {
+    if (!settled_) promise_.set_value({{"result", std::move(value)}});
     settled_ = true;
   }
 

@@ -15,7 +15,7 @@ inline std::string unconfirmed_part(const Json& result) {
     if (failed == 0) problem = string_field(field(robot, "error"), "message");
     failed++;
   }
-  if (failed > 0) problem = std::to_string(failed) + " of " + std::to_string(robots.size()) + " robots did not confirm; " + problem;
+  if (failed > 0) problem = std::format("{} of {} robots did not confirm; {}", failed, robots.size(), problem);
   std::string separator = failed > 0 ? "; unreachable brokers: " : "unreachable brokers: ";
   for (const Json& broker : field(result, "unreachable")) {
     problem += separator + (broker.is_string() ? broker.get<std::string>() : broker.dump());
@@ -26,7 +26,7 @@ inline std::string unconfirmed_part(const Json& result) {
 
 inline bool takes_pattern(const Json& command) {
   const std::string name = string_field(command, "name");
-  return name == "stop" || name == "hold" || name == "release";
+  return name == "velocity" || name == "stop" || name == "hold" || name == "release" || name == "reset";
 }
 
 inline bool is_lock_out(const Json& command) { return field(command, "name") == "hold" && command.contains("reason"); }

@@ -49,7 +49,7 @@ class Inbox {
     items_.pop_front();
     if (in_hand_->serial >= counted_from_) {
       count_--;
-      bytes_ -= in_hand_->event->text.size();
+      bytes_ -= in_hand_->event->size();
     }
     return in_hand_->event;
   }
@@ -64,8 +64,8 @@ class Inbox {
     }
     if (item.sequence) {
       item.sequence->seq[handled] = item.event->seq;
-      item.sequence->incarnation[handled] = item.incarnation;
-      item.sequence->bytes += item.event->text.size();
+      item.sequence->incarnation[handled] = item.last_incarnation();
+      item.sequence->bytes += item.event->size();
       item.sequence->urgent |= item.urgent;
       acknowledge_batch(*item.sequence);
     } else if (item.event->type == "gap") {
@@ -202,6 +202,12 @@ class Inbox {
   static constexpr std::size_t max_unheard_report_bytes = 16 << 20;
   static constexpr std::uint64_t default_window = 1024;
 
+  // A gap of dropped notifications.
+  struct Overflow {
+    MessagePtr gap;
+    std::uint64_t incarnation = 0;  // of its last number
+  };
+
   struct Sequence {
     std::string source;
     std::array<std::uint64_t, 2> seq{};  // the last number, by Stage
@@ -211,7 +217,7 @@ class Inbox {
     std::uint64_t acked = 0;
     std::size_t bytes = 0;  // of the next batch
     bool urgent = false;
-    MessagePtr overflow;  // the gap of dropped notifications that ends its queued items, and can still grow
+    std::shared_ptr<Overflow> overflow;  // the one that ends its queued items, and can still grow
 
     std::uint64_t acknowledgeable() const { return std::max(seq[handled], released); }
   };
@@ -225,6 +231,9 @@ class Inbox {
     std::uint64_t first = 0;  // the first number that it accounts for
     std::uint64_t incarnation = 0;
     std::uint64_t serial = 0;
+    std::shared_ptr<const Overflow> overflow = nullptr;  // set if that is its event
+
+    std::uint64_t last_incarnation() const { return overflow ? overflow->incarnation : incarnation; }
   };
 
   static Error queue_full() { return {"unavailable", "the program is not taking its events; the session will resume later"}; }
@@ -256,7 +265,7 @@ class Inbox {
 
   bool check_order(const Sequence& sequence, std::uint64_t first) {
     if (first == sequence.wire + 1) return true;
-    const std::string reason = "number " + std::to_string(first) + " follows " + std::to_string(sequence.wire);
+    const std::string reason = std::format("number {} follows {}", first, sequence.wire);
     report_within_bound(make_event("fault", {{"source", sequence.source}, {"reason", reason}}));
     return false;
   }
@@ -264,7 +273,7 @@ class Inbox {
   void receive_numbered(Item item) {
     Sequence& sequence = *item.sequence;
     const std::uint64_t seq = item.event->seq;
-    if (may_drop()) sequence.bytes += item.event->text.size();
+    if (may_drop()) sequence.bytes += item.event->size();
     item.incarnation = sequence.incarnation[received];
     if (seq > sequence.seq[received]) {
       item.first = sequence.seq[received] + 1;
@@ -300,7 +309,7 @@ class Inbox {
       if (fits(arriving, target)) break;
       items_[index].dropped = true;
       count_--;
-      bytes_ -= items_[index].event->text.size();
+      bytes_ -= items_[index].event->size();
     }
     crowded_ = !fits(arriving, target);
     for (const Item& item : items_) {
@@ -319,22 +328,25 @@ class Inbox {
     Sequence& sequence = *item.sequence;
     const std::uint64_t seq = item.event->seq;
     for (const Match& match : item.event->matches) states_dropped_ |= match.state.has_value();
+    const std::uint64_t incarnation = item.last_incarnation();
     const bool is_new = !sequence.overflow;
     if (is_new) {
-      sequence.overflow = make_event("gap", {{"source", sequence.source}, {"from", item.first}, {"why", "the program took no notifications, and its queue was full"}});
-      item.event = sequence.overflow;
+      item.event = make_event("gap", {{"source", sequence.source}, {"from", item.first}, {"why", "the program took no notifications, and its queue was full"}});
+      sequence.overflow = std::make_shared<Overflow>(Overflow{item.event});
+      item.overflow = sequence.overflow;
       item.group.clear();
       item.dropped = true;
     }
-    sequence.overflow->seq = seq;
-    sequence.overflow->fields["to"] = seq;
+    sequence.overflow->incarnation = incarnation;
+    sequence.overflow->gap->seq = seq;
+    sequence.overflow->gap->fields["to"] = seq;
     return is_new;
   }
 
   // Until the program listens, reports have a bound of their own. One fault marks its overflow.
   bool admit_unheard_report(const Message& event) {
     if (unheard_report_bytes_ <= max_unheard_report_bytes) {
-      unheard_report_bytes_ += sizeof(Message) + event.text.size();
+      unheard_report_bytes_ += sizeof(Message) + event.size();
       if (unheard_report_bytes_ <= max_unheard_report_bytes) return true;
       append({make_event("fault", {{"reason", "the program took no events, so later ones were dropped"}})});
     }
@@ -351,7 +363,7 @@ class Inbox {
   bool fits(const Message& event) const { return fits(event, {config_.queue_count, config_.queue_bytes}); }
 
   bool fits(const Message& event, Load bound) const {
-    return count_ == 0 || (count_ < bound.count && bytes_ + event.text.size() <= bound.bytes);
+    return count_ == 0 || (count_ < bound.count && bytes_ + event.size() <= bound.bytes);
   }
 
   void append(Item item) {
@@ -359,7 +371,7 @@ class Inbox {
     beliefs_[received].record(*item.event, item.serial);
     if (listening_ || (item.sequence && !item.dropped)) {
       count_++;
-      bytes_ += item.event->text.size();
+      bytes_ += item.event->size();
     }
     items_.push_back(std::move(item));
   }

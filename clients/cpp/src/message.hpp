@@ -4,18 +4,23 @@
 #include <mutex>
 
 #include "fields.hpp"
+#include "packed.hpp"
 #include "scanner.hpp"
+#include "transport.hpp"
 
 namespace callboard::detail {
 
 // Message is a broker's message, or an event of the library. It is constant once the program has it.
 struct Message : Envelope {
   std::string type;
-  std::string text;  // as received
+  std::string text;  // as received, without packed lists
+  PackedLists packed_lists;  // json() inflates them into fields
   mutable Json fields;  // null until json() parses a scanned notification
   mutable std::once_flag parsed;
   mutable Json reading_fields;
   mutable std::once_flag reading_parsed;
+
+  std::size_t size() const { return text.size() + packed_lists.size(); }
 
   const Json& reading() const {
     if (reading_offset == 0) return field(json(), "reading");
@@ -26,6 +31,7 @@ struct Message : Envelope {
   const Json& json() const {
     std::call_once(parsed, [this] {
       if (fields.is_null()) Scanner(text).read_tree(fields);
+      packed_lists.inflate();
       fields.erase("op");
       fields.erase("skipped");  // after a resume, the broker counts from an earlier number
       if (skipped > 0) fields["skipped"] = skipped;
@@ -59,8 +65,9 @@ inline std::string malformed_field(const Json& message) {
   const auto check = [&](std::initializer_list<FieldRule> rules) { return invalid_field(message, rules); };
   if (op == "notify") {
     if (counter_field(message, "skipped") >= counter_field(message, "seq")) return "seq";
+    if (counter_field(message, "trial") > max_trial) return "trial";
     return check({{"source", is_name, required}, {"skipped", is_counter}, {"robot", is_string}, {"interface", is_string},
-                  {"index", is_index}, {"time", is_finite}, {"subscriptions", is_list<is_match>}});
+                  {"index", is_index}, {"time", is_finite}, {"trial", is_counter}, {"subscriptions", is_list<is_match>}});
   }
   if (op == "welcome") {
     return check({{"broker", is_name, required}, {"session", is_name, required}, {"attachment", is_attachment, required},
@@ -89,7 +96,7 @@ inline std::string malformed_field(const Json& message) {
 // Copying or printing a deeply nested value would overflow the stack.
 inline bool is_too_deep(const Json& value, int depth) {
   if (depth > max_depth) return true;
-  return value.is_structured() && std::any_of(value.begin(), value.end(), [&](const Json& child) { return is_too_deep(child, depth + 1); });
+  return value.is_structured() && std::ranges::any_of(value, [&](const Json& child) { return is_too_deep(child, depth + 1); });
 }
 
 inline Envelope envelope_of(const Json& fields) {
@@ -101,6 +108,7 @@ inline Envelope envelope_of(const Json& fields) {
   envelope.seq = counter_field(fields, "seq");
   envelope.skipped = counter_field(fields, "skipped");
   envelope.index = counter_field(fields, "index");
+  envelope.trial = counter_field(fields, "trial");
   envelope.time = number_field(fields, "time", envelope.time);
   for (const Json& entry : field(fields, "subscriptions")) {
     Match& match = envelope.matches.emplace_back();
@@ -112,21 +120,55 @@ inline Envelope envelope_of(const Json& fields) {
 
 inline Error protocol_violation(const std::string& what) { return {"bad_message", "the broker violated the protocol: " + what}; }
 
+// Reads a message's text if it is a notification that the scanner accepts.
+inline bool scan_text(Message& message) {
+  if (!Scanner(message.text).read_notification(message)) return false;
+  message.type = "notify";
+  return true;
+}
+
+// Reads a message's text with the general parser.
+inline void parse_text(Message& message) {
+  message.fields = Json::parse(message.text, nullptr, false);
+  const bool has_zero = message.text.contains('\0');  // the parser ignores what follows one
+  if (!message.fields.is_object() || has_zero) throw protocol_violation("a message is not a JSON object");
+  if (is_too_deep(message.fields, 0)) throw protocol_violation("a message is nested too deeply");
+  message.type = string_field(message.fields, "op");
+  const std::string malformed = malformed_field(message.fields);
+  if (!malformed.empty()) throw protocol_violation("message \"" + message.type + "\" has no valid " + malformed);
+  static_cast<Envelope&>(message) = envelope_of(message.fields);
+}
+
+inline bool is_ascii(std::string_view text) {
+  return std::ranges::all_of(text, [](unsigned char byte) { return byte < 0x80; });
+}
+
+// Reads a packed frame. It builds the tree at once, because each list must have its place there.
+inline void read_packed(std::string_view frame, Message& message) {
+  const std::size_t text_size = frame.find('\0');
+  if (text_size == frame.npos || text_size + 1 == frame.size()) throw FrameError("it has no lists");
+  message.text = frame.substr(0, text_size);
+  // Only the general parser checks UTF-8, and the transport does not check a binary frame.
+  if (is_ascii(message.text) && scan_text(message)) Scanner(message.text).read_tree(message.fields);
+  else parse_text(message);
+  if (message.type != "notify") throw FrameError("it is not a notification");
+  message.reading_offset = 0;  // the text lacks the reading's lists
+  message.packed_lists.check(frame.substr(text_size + 1), message.fields);
+}
+
 // Returns a message whose type is its op. Throws Error if it is malformed.
-inline MessagePtr decode(std::string text) {
+inline MessagePtr decode(Frame frame) {
   auto message = std::make_shared<Message>();
-  message->text = std::move(text);
-  if (Scanner(message->text).read_notification(*message)) {
-    message->type = "notify";
+  if (!frame.is_packed) {
+    message->text = std::move(frame.bytes);
+    if (!scan_text(*message)) parse_text(*message);
     return message;
   }
-  message->fields = Json::parse(message->text, nullptr, false);
-  if (!message->fields.is_object()) throw protocol_violation("a message is not a JSON object");
-  if (is_too_deep(message->fields, 0)) throw protocol_violation("a message is nested too deeply");
-  message->type = string_field(message->fields, "op");
-  const std::string malformed = malformed_field(message->fields);
-  if (!malformed.empty()) throw protocol_violation("message \"" + message->type + "\" has no valid " + malformed);
-  static_cast<Envelope&>(*message) = envelope_of(message->fields);
+  try {
+    read_packed(frame.bytes, *message);
+  } catch (const FrameError& error) {
+    throw protocol_violation(std::string("a malformed packed frame: ") + error.what());
+  }
   return message;
 }
 

@@ -20,7 +20,7 @@ inline std::string encode_checked(const Json& message) {
   } catch (const Json::type_error&) {
     throw Error("bad_message", "a string is not valid UTF-8");
   }
-  if (text.size() > limit) throw Error("bad_message", "the message is " + std::to_string(text.size()) + " bytes, the limit is " + std::to_string(limit));
+  if (text.size() > limit) throw Error("bad_message", std::format("the message is {} bytes, the limit is {}", text.size(), limit));
   return text;
 }
 
@@ -32,7 +32,7 @@ inline Json checked_options(const Json& options, std::initializer_list<OptionRul
   if (options.is_null()) return Json::object();
   if (!options.is_object()) throw wrong_value("options", options, R"(an object, as in {{"name", value}})");
   for (const auto& option : options.items()) {
-    const auto* rule = std::find_if(rules.begin(), rules.end(), [&](const OptionRule& known) { return option.key() == known.name; });
+    const auto* rule = std::ranges::find_if(rules, [&](const OptionRule& known) { return option.key() == known.name; });
     if (rule == rules.end()) {
       std::string message = "unknown option \"" + option.key() + "\"; expected one of:";
       for (const OptionRule& known : rules) message.append(" ").append(known.name);
@@ -86,7 +86,7 @@ inline Json command_message(const std::string& robot, const std::string& name, c
 }
 
 inline bool has_negative_infinity(const Json& value) {
-  if (value.is_structured()) return std::any_of(value.begin(), value.end(), has_negative_infinity);
+  if (value.is_structured()) return std::ranges::any_of(value, has_negative_infinity);
   return value.is_number_float() && value.get<double>() == -forever;
 }
 

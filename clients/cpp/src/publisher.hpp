@@ -108,7 +108,7 @@ class Publisher {
       }
     }
     const std::string id = string_field(message, "id");
-    const auto reading = std::find_if(unanswered_.begin(), unanswered_.end(), [&](const Reading& sent) { return sent.id == id; });
+    const auto reading = std::ranges::find(unanswered_, id, &Reading::id);
     if (reading == unanswered_.end()) return false;
     if (field(message, "op") == "error") reading->answer.reject(broker_error(message));
     else if (field(message, "ok") == true) reading->answer.resolve(nullptr);

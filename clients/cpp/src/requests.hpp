@@ -36,7 +36,7 @@ class Requests {
 
   bool empty() const { return requests_.empty(); }
   bool awaits_replies() const {
-    return std::any_of(requests_.begin(), requests_.end(), [](const Request& request) { return request.sent; });
+    return std::ranges::any_of(requests_, &Request::sent);
   }
 
   // Keeps the queue off a connection that is about to be replaced.
@@ -48,8 +48,8 @@ class Requests {
     const std::string key = string_field(message, "key");
     if (find("key", key) != requests_.end()) throw Error("conflict", "already waiting for the result of key \"" + key + "\"");
     const bool halts = is_halt(message);
-    if (halts) cancel_motions(message);
-    const bool is_next = std::none_of(requests_.begin(), requests_.end(), [](const Request& request) { return request.is_queued(); }) && in_flight() < max_in_flight;
+    if (halts || field(message, "name") == "reset") cancel_motions(message);  // a reset keeps its place in the queue
+    const bool is_next = std::ranges::none_of(requests_, &Request::is_queued) && in_flight() < max_in_flight;
     const bool goes_now = link_.attached && (halts || is_next);
     if (!goes_now && requests_.size() >= max_requests) throw Error("overloaded", "too many commands are waiting for an answer");
     counter_++;
@@ -137,8 +137,8 @@ class Requests {
     double ttl() const {
       const double given = number_field(message, "ttl");
       if (given > 0) return given;
-      if (has_key()) return 10;
       const std::string name = string_field(message, "name");
+      if (has_key() || name == "reset") return 10;
       return is_list() || name == "stop" || name == "hold" ? forever : 2;
     }
 
@@ -151,11 +151,11 @@ class Requests {
 
   std::list<Request>::iterator find(const char* name, const std::string& value) {
     if (value.empty()) return requests_.end();
-    return std::find_if(requests_.begin(), requests_.end(), [&](const Request& request) { return string_field(request.message, name) == value; });
+    return std::ranges::find_if(requests_, [&](const Request& request) { return string_field(request.message, name) == value; });
   }
 
   std::ptrdiff_t in_flight() const {
-    return std::count_if(requests_.begin(), requests_.end(), [](const Request& request) { return request.in_flight; });
+    return std::ranges::count_if(requests_, &Request::in_flight);
   }
 
   void drain() {
@@ -208,11 +208,11 @@ class Requests {
     return {{"items", field(reply, "result")}, {"unlisted", unlisted.is_null() ? Json::array() : unlisted}};
   }
 
-  static void resolve(Request& request, const Json& result) {
+  static void resolve(Request& request, Json result) {
     std::string problem = takes_pattern(request.message) ? unconfirmed_part(result) : "";
     const bool lacks_lock_out = is_lock_out(request.message) && field(result, "locked_out") != true;
     if (problem.empty() && lacks_lock_out) problem = "the broker did not confirm the lock-out, so any release may end the hold";
-    if (problem.empty()) request.answer.resolve(result);
+    if (problem.empty()) request.answer.resolve(std::move(result));
     else request.answer.reject({"unavailable", problem, {{"result", result}}});
   }
 

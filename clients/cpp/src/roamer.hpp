@@ -31,20 +31,23 @@ class Roamer {
     if (!attempt_ && !current_.socket && may_search()) attempt_ = Attempt{session_.roster.order(last_is_gone_)};
     if (attempt_ && !greeting()) advance_attempt();
     const auto is_open = [](const Connection& candidate) { return candidate.socket->opened; };
-    session_.requests.set_paused(std::any_of(candidates_.begin(), candidates_.end(), is_open));
+    session_.requests.set_paused(std::ranges::any_of(candidates_, is_open));
     session_.tick();
     flush();
   }
 
-  // Closes all connections of a session that has ended.
-  void stop() {
+  // Starts to close all connections, at the end of the session.
+  void close_connections() {
     const std::string reason = session_.say_farewell();
     flush();
     current_.close(reason);
     standby_.close();
-    if (next_move_) next_move_->answer.reject(*session_.ended);
-    if (attempt_ && attempt_->move) attempt_->move->answer.reject(*session_.ended);
     close_candidates();
+  }
+
+  void reject_moves(const Error& error) {
+    if (next_move_) next_move_->answer.reject(error);
+    if (attempt_ && attempt_->move) attempt_->move->answer.reject(error);
   }
 
  private:

@@ -10,7 +10,7 @@ namespace callboard::detail {
 // Completes "host:port" and "http://host:port" to "ws://host:port/ws". Returns nothing for an invalid address.
 inline std::optional<Address> parse_address(std::string text) {
   constexpr auto absent = std::string::npos;
-  if (std::any_of(text.begin(), text.end(), [](unsigned char byte) { return byte <= ' ' || byte > '~' || byte == '#'; })) return {};
+  if (std::ranges::any_of(text, [](unsigned char byte) { return byte <= ' ' || byte > '~' || byte == '#'; })) return {};
   Address address;
   const auto scheme_end = text.find("://");
   if (scheme_end != absent) {
@@ -59,7 +59,7 @@ class Roster {
 
   const Json& terms() const { return terms_; }
   std::uint64_t term(const std::string& url) const { return counter_field(terms_, without_query(url)); }
-  bool has_welcomed(const std::string& url) const { return welcomed_.count(url) > 0; }
+  bool has_welcomed(const std::string& url) const { return welcomed_.contains(url); }
   bool allows(const Address& address) const { return address.tls || !tls_only_; }
   bool ever_welcomed() const { return !welcomed_.empty(); }
 
@@ -92,7 +92,7 @@ class Roster {
     std::deque<std::string> urls;
     for (const auto* group : {&configured_, &advertised_}) {
       for (const std::string& url : *group) {
-        if (url != last_ && std::find(urls.begin(), urls.end(), url) == urls.end()) urls.push_back(url);
+        if (url != last_ && !std::ranges::contains(urls, url)) urls.push_back(url);
       }
     }
     if (last_.empty()) return urls;

@@ -14,6 +14,7 @@
 namespace callboard::detail {
 
 constexpr int max_depth = 64;
+constexpr std::uint64_t max_trial = 0xffffffff;
 
 struct Match {
   std::string id;
@@ -28,6 +29,7 @@ struct Envelope {
   std::uint64_t seq = 0;
   std::uint64_t skipped = 0;
   std::uint64_t index = 0;
+  std::uint64_t trial = 0;
   double time = std::numeric_limits<double>::quiet_NaN();
   std::vector<Match> matches;
   std::size_t reading_offset = 0;  // in a scanned text; 0 if unknown
@@ -93,6 +95,7 @@ class Scanner {
     if (key == "robot") return read_string(envelope.robot);
     if (key == "interface") return read_string(envelope.interface_name);
     if (key == "index") return read_counter(envelope.index);
+    if (key == "trial") return read_counter(envelope.trial) && envelope.trial <= max_trial;
     if (key == "time") return read_number(envelope.time);
     if (key == "subscriptions") {
       envelope.matches.clear();
@@ -183,7 +186,7 @@ class Scanner {
   }
 
   bool accept_word(std::string_view word) {
-    if (std::string_view(next_, end_ - next_).substr(0, word.size()) != word) return false;
+    if (!std::string_view(next_, end_).starts_with(word)) return false;
     next_ += word.size();
     return true;
   }

@@ -78,9 +78,9 @@ class Session {
   }
 
   // Takes one message. Returns a reason if the connection must end.
-  std::optional<Ending> receive(std::string text) {
+  std::optional<Ending> receive(Frame frame) {
     try {
-      const MessagePtr message = decode(std::move(text));
+      const MessagePtr message = decode(std::move(frame));
       if (!link.attached) return receive_greeting(*message);
       const bool conflict = message->type == "error" && field(message->fields, "code") == "conflict" && string_field(message->fields, "id").empty();
       // The refusal of an unconfirmed reading can also be a conflict without an ID, but has no number.

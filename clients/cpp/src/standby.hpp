@@ -16,10 +16,10 @@ struct Connection {
     socket.reset();
   }
 
-  std::string take_message() const {
-    std::string text = std::move(socket->received.front());
+  Frame take_message() const {
+    Frame frame = std::move(socket->received.front());
     socket->received.pop_front();
-    return text;
+    return frame;
   }
 };
 

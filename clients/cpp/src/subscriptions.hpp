@@ -11,26 +11,23 @@ class Subscriptions {
  public:
   Subscriptions(const Json& saved, Link& link, Inbox& inbox) : link_(link), inbox_(inbox) {
     for (const Json& fields : saved) {
-      Entry& entry = entries_[string_field(fields, "id")];
-      entry.confirmed = fields;
-      entry.restored = true;
+      const std::string id = string_field(fields, "id");
+      entries_[id].confirmed = fields;
+      restored_.emplace(id, &entries_[id]);
     }
   }
 
   // A resumed program may repeat its subscribe calls: each then stands for the restored subscription.
   Reply subscribe(Json fields) {
-    for (auto& [id, entry] : entries_) {
-      if (!entry.restored) continue;
-      Json named = fields;
-      named.emplace("id", id);
-      if (named != entry.confirmed) continue;
-      entry.restored = false;
-      return change("adopt", named);
+    if (const auto repeated = find_restored(fields); repeated != restored_.end()) {
+      fields["id"] = repeated->first;
+      restored_.erase(repeated);
+      return change("adopt", fields);
     }
     while (!fields.contains("id")) {
       generated_ids_++;
       const std::string id = "s" + std::to_string(generated_ids_);
-      if (entries_.count(id) == 0) fields["id"] = id;
+      if (!entries_.contains(id)) fields["id"] = id;
     }
     const std::string id = string_field(fields, "id");
     if (!entries_.try_emplace(id).second) throw Error("conflict", "subscription \"" + id + "\" is in use");
@@ -49,7 +46,7 @@ class Subscriptions {
   }
 
   bool changing() const {
-    return std::any_of(entries_.begin(), entries_.end(), [](const auto& entry) { return !entry.second.changes.empty(); });
+    return std::ranges::any_of(entries_, [](const auto& entry) { return !entry.second.changes.empty(); });
   }
 
   Json resumable() const {
@@ -61,7 +58,7 @@ class Subscriptions {
   }
 
   bool keep_only_latest(const std::vector<Match>& matches) {
-    return std::all_of(matches.begin(), matches.end(), [this](const Match& match) {
+    return std::ranges::all_of(matches, [this](const Match& match) {
       const Entry* entry = find(match.id);
       return entry && string_field(entry->confirmed, "keep") == "latest";
     });
@@ -187,11 +184,31 @@ class Subscriptions {
     std::list<Change> changes;
     bool sent = false;      // the first change, on this connection
     bool listed = false;    // in hello, and not yet answered
-    bool restored = false;  // from a saved state, and not yet adopted
 
     bool ending() const { return !changes.empty() && changes.front().op == "unsubscribe"; }
     bool resumable() const { return !confirmed.is_null() && !ending(); }
   };
+
+  using EntriesById = std::map<std::string, const Entry*>;
+
+  // Finds the restored subscription with these fields. If they have no ID, it may have any.
+  EntriesById::iterator find_restored(const Json& fields) {
+    if (fields.contains("id")) {
+      const auto found = restored_.find(string_field(fields, "id"));
+      return found != restored_.end() && found->second->confirmed == fields ? found : restored_.end();
+    }
+    return std::ranges::find_if(restored_, [&](const auto& restored) { return adds_only_id(restored.second->confirmed, fields); });
+  }
+
+  static bool adds_only_id(const Json& confirmed, const Json& fields) {
+    if (confirmed.size() != fields.size() + 1) return false;
+    const auto& named = confirmed.get_ref<const Json::object_t&>();
+    const auto& unnamed = fields.get_ref<const Json::object_t&>();
+    return std::ranges::all_of(unnamed, [&](const auto& member) {
+      const auto found = named.find(member.first);
+      return found != named.end() && found->second == member.second;
+    });
+  }
 
   static Error not_found(const std::string& id) { return {"not_found", "no subscription \"" + id + "\""}; }
 
@@ -229,7 +246,7 @@ class Subscriptions {
   void reject_change(const std::string& id, const Error& error) {
     Entry& entry = entries_.at(id);
     entry.changes.front().answer.reject(error);
-    entry.restored |= entry.changes.front().op == "adopt";
+    if (entry.changes.front().op == "adopt") restored_.emplace(id, &entry);
     if (entry.confirmed.is_null()) remove(id, not_found(id));
     else start_next_change(entry);
   }
@@ -242,6 +259,7 @@ class Subscriptions {
 
   void remove(const std::string& id, const Error& error) {
     for (Change& change : entries_.at(id).changes) change.answer.reject(error);
+    restored_.erase(id);
     entries_.erase(id);
     inbox_.forget(id);
   }
@@ -249,6 +267,7 @@ class Subscriptions {
   Link& link_;
   Inbox& inbox_;
   std::map<std::string, Entry> entries_;
+  EntriesById restored_;  // from a saved state, and not yet adopted
   std::uint64_t generated_ids_ = 0;  // none is used twice, because its matches may still be queued
 };
 

@@ -26,6 +26,7 @@ using TcpSocket = asio::basic_stream_socket<tcp, Executor>;
 using Completion = std::function<void(error_code, std::size_t)>;
 
 constexpr const char* subprotocol = "callboard.v1";
+constexpr const char* packed_subprotocol = "callboard.v1.packed";
 constexpr std::size_t max_message = std::size_t{64} << 20;
 constexpr int max_handlers_per_wait = 256;
 constexpr std::chrono::seconds close_timeout{1};
@@ -107,7 +108,7 @@ class WebSocket final : public Socket, public std::enable_shared_from_this<WebSo
     stream_.read_message_max(max_message);
     stream_.auto_fragment(false);
     stream_.set_option(websocket::stream_base::decorator([token](websocket::request_type& request) {
-      request.set(beast::http::field::sec_websocket_protocol, subprotocol);
+      request.set(beast::http::field::sec_websocket_protocol, std::string(packed_subprotocol) + ", " + subprotocol);
       if (!token.empty()) request.set(beast::http::field::authorization, "Bearer " + token);
     }));
   }
@@ -183,18 +184,22 @@ class WebSocket final : public Socket, public std::enable_shared_from_this<WebSo
       return end({"unavailable", message});
     }
     if (!succeeded(error)) return;
-    if (response_[beast::http::field::sec_websocket_protocol] != subprotocol) {
+    if (!broker_chose(packed_subprotocol) && !broker_chose(subprotocol)) {
       return end({"unavailable", "the server lacks the subprotocol callboard.v1: is this a Callboard broker?"});
     }
     opened = true;
     read_next();
   }
 
+  bool broker_chose(const char* name) const { return response_[beast::http::field::sec_websocket_protocol] == name; }
+
   void read_next() {
     stream_.async_read(buffer_, [self = shared_from_this()](error_code error, std::size_t size) {
       if (!self->succeeded(error)) return;
-      if (!self->stream_.got_text()) return self->end({"bad_message", "the broker sent a binary message, expected text"});
-      if (!self->close_reason_) self->received.emplace_back(static_cast<const char*>(self->buffer_.data().data()), size);
+      const bool is_binary = self->stream_.got_binary();
+      if (is_binary && !self->broker_chose(packed_subprotocol)) return self->end({"bad_message", "the broker sent a binary message, expected text"});
+      const auto* bytes = static_cast<const char*>(self->buffer_.data().data());
+      if (!self->close_reason_) self->received.push_back({std::string(bytes, size), is_binary});
       self->buffer_.clear();
       self->read_next();
     });

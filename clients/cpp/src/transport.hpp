@@ -1,6 +1,7 @@
 // WebSockets without callbacks: Network::wait does the I/O, and the caller then inspects its sockets.
 #pragma once
 
+#include <cstdint>
 #include <deque>
 #include <memory>
 #include <optional>
@@ -20,11 +21,17 @@ struct Address {
 
 // Ending is the reason why a connection has ended, or must end.
 struct Ending {
-  enum Advice { retry, try_others, renumbered, give_up };
+  enum Advice : std::uint8_t { retry, try_others, renumbered, give_up };
 
   std::string code;
   std::string message;
   Advice advice = retry;
+};
+
+// Frame is one message from a broker.
+struct Frame {
+  std::string bytes;
+  bool is_packed = false;  // otherwise it is text in valid UTF-8
 };
 
 class Socket {
@@ -37,7 +44,7 @@ class Socket {
   virtual std::size_t partial_bytes() const = 0;
 
   bool opened = false;
-  std::deque<std::string> received;
+  std::deque<Frame> received;
   std::size_t unwritten = 0;  // bytes
   std::optional<Ending> ended;
 };

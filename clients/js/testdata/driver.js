@@ -20,7 +20,7 @@ const client = new Client({
 
 let held = null; // {promise, release}
 const names = ["notification", "gap", "robot", "blind", "goal", "failure", "fault", "resubscribed", "attached", "stayed", "detached"];
-const printEvent = ({ type, error, ...fields }) => print({ event: type, ...fields });
+const printEvent = ({ type, error, trial, ...fields }) => print({ event: type, ...fields, trial: trial || undefined });
 const isNumbered = ({ type }) => type === "notification" || type === "gap";
 
 async function listen() {

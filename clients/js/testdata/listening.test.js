@@ -213,3 +213,22 @@ test("a second live steps loop skips old readings, but no transitions", async (t
   assert.equal((await second.next()).value.notifications[0].seq, 5);
   await second.return();
 });
+
+test("an event does not look at every subscription", async (t) => {
+  const { broker } = await attach(t);
+  let looks = 0;
+  const handlers = {
+    get notify() {
+      looks++;
+      return () => {};
+    },
+  };
+  for (let n = 0; n < 100; n++) await broker.subscribe({ id: `s${n}` }, handlers);
+  await broker.subscribe({ id: "unread" });
+  await settle();
+  looks = 0;
+  broker.notify(1, ["unread"]);
+  broker.notify(1, ["s0"]);
+  await settle();
+  assert.ok(looks > 0 && looks < 10, `${looks} looks at the handlers`);
+});

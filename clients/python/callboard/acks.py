@@ -1,7 +1,5 @@
 """Acknowledgements of what the program has handled."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Any, Callable
 

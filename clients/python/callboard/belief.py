@@ -4,8 +4,6 @@ Hello reports what was received, so that nothing arrives twice. The saved state 
 was handled, because the queue ends with the program.
 """
 
-from __future__ import annotations
-
 import json
 from collections import defaultdict
 from collections.abc import Container

@@ -12,9 +12,8 @@ It runs in a thread of its own::
                 print(event.robot, event.time, event.reading["min"])
 """
 
-from __future__ import annotations
-
 import asyncio
+import builtins
 import os
 import queue as queues
 import sys
@@ -22,10 +21,11 @@ import threading
 from collections.abc import Iterator, Mapping
 from concurrent.futures import Future, wait
 from time import monotonic
-from typing import TYPE_CHECKING, Any, Callable, Coroutine, TypeVar
+from typing import Any, Callable, Coroutine, Self, TypeVar, Unpack
 
 from . import client as asynchronous
 from . import serve as asynchronous_serve
+from .commands import RESET_TTL
 from .errors import CallboardError, closed, forked, unavailable
 from .events import BlindCause, Event, State, Subscribed
 from .hold import HoldResult
@@ -33,9 +33,6 @@ from .keywords import ClientOptions, CommandOptions, PublishOptions, StartPublis
 from .lockstep import Step
 from .options import check_timeout, checked
 from .tasks import call_handler
-
-if TYPE_CHECKING:
-    from typing_extensions import Self, Unpack
 
 T = TypeVar("T")
 
@@ -99,6 +96,12 @@ class Client:
     def _ask(self, what: Coroutine[Any, Any, T], timeout: float | None, outlasts_timeout: bool = False) -> T:
         """Like _do, with the client's timeout as the default."""
         return self._do(what, self._timeout if timeout is None else timeout, outlasts_timeout)
+
+    def _reset_timeout(self, ttl: float | None) -> float | None:
+        """Returns the default timeout of a reset, which names the unconfirmed robots only after its ttl."""
+        if self._timeout is None:
+            return None
+        return self._timeout + (ttl if isinstance(ttl, int | float) and ttl > 0 else RESET_TTL)
 
     def _stop(self) -> None:
         self._do(_settle())
@@ -187,7 +190,7 @@ class Client:
     def state(self) -> State:
         return self._client.state()
 
-    def blind(self, id: str) -> list[BlindCause]:
+    def blind(self, id: str) -> builtins.list[BlindCause]:
         return self._client.blind(id)
 
     def subscribe(self, id: str, condition: str, *, timeout: float | None = None, **options: Unpack[SubscribeOptions]) -> Subscribed:
@@ -200,6 +203,8 @@ class Client:
         self._ask(self._client.unsubscribe(id), timeout)
 
     def command(self, robot: str, name: str, *args: Any, timeout: float | None = None, **options: Unpack[CommandOptions]) -> Any:
+        if name == "reset" and timeout is None:
+            timeout = self._reset_timeout(options.get("ttl"))
         return self._ask(self._client.command(robot, name, *args, **options), timeout, outlasts_timeout=name in ("stop", "hold"))
 
     def hold(self, robot: str, *, reason: str | None = None, timeout: float | None = None) -> HoldResult:
@@ -210,6 +215,9 @@ class Client:
 
     def release(self, robot: str, *, timeout: float | None = None) -> HoldResult:
         return self._ask(self._client.release(robot), timeout)
+
+    def reset(self, robot: str, *, timeout: float | None = None) -> HoldResult:
+        return self._ask(self._client.reset(robot), self._reset_timeout(None) if timeout is None else timeout)
 
     def publish(self, robot: str, reading: Mapping[str, Any], *, timeout: float | None = None, **options: Unpack[PublishOptions]) -> None:
         self._ask(self._client.publish(robot, reading, **options), timeout)

@@ -4,8 +4,6 @@ They are maps with text keys, lists, texts, numbers, true, false and null. Numbe
 that are not finite go as themselves.
 """
 
-from __future__ import annotations
-
 import struct
 from typing import Any, Callable, Iterator
 

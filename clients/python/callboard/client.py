@@ -1,14 +1,13 @@
 """A program's attachment to a network of brokers."""
 
-from __future__ import annotations
-
 import asyncio
+import builtins
 import os
 import ssl as tls
 from collections.abc import AsyncIterator, Mapping
 from dataclasses import dataclass
 from time import monotonic
-from typing import TYPE_CHECKING, Any, Callable, cast
+from typing import Any, Callable, Self, cast
 
 from .errors import CallboardError, closed, forked
 from .events import BlindCause, Event, State, Subscribed
@@ -20,9 +19,6 @@ from .roam import Roamer
 from .roster import Broker, broker_url
 from .serve import Handler, Server
 from .session import Session
-
-if TYPE_CHECKING:
-    from typing_extensions import Self
 
 START_WAIT = 1.0  # s that a call waits for another task to start the client
 YIELD_INTERVAL = 0.05  # s for which a backlog of events may keep the event loop from running
@@ -83,7 +79,7 @@ class Client:
         anonymous: bool = False,
         token: str = "",
         resume: State | None = None,
-        choose: Callable[[str, list[Broker]], list[str] | None] | None = None,
+        choose: Callable[[str, builtins.list[Broker]], builtins.list[str] | None] | None = None,
         ssl: tls.SSLContext | None = None,
         compression: bool = False,
         cbor: bool = False,
@@ -213,7 +209,7 @@ class Client:
         return self._session.client
 
     @property
-    def known(self) -> list[Broker]:
+    def known(self) -> builtins.list[Broker]:
         """The brokers that the client may attach to."""
         return self._roamer.roster.known() if self._roamer else []
 
@@ -221,7 +217,7 @@ class Client:
         """Returns what a later program needs to go on from here."""
         return self._session.state()
 
-    def blind(self, id: str) -> list[BlindCause]:
+    def blind(self, id: str) -> builtins.list[BlindCause]:
         """Returns the robots for which a subscription lacks an input, as the broker last reported them."""
         s = self._session.subscriptions.get(id)
         return list(s.blind) if s else []
@@ -256,8 +252,8 @@ class Client:
         id: str,
         condition: str,
         *,
-        robots: list[str] | None = None,
-        devices: list[str] | None = None,
+        robots: builtins.list[str] | None = None,
+        devices: builtins.list[str] | None = None,
         trigger: str | None = None,
         min_interval: float | None = None,
         for_: float | None = None,
@@ -288,8 +284,8 @@ class Client:
         id: str,
         *,
         condition: str | None = None,
-        robots: list[str] | None = None,
-        devices: list[str] | None = None,
+        robots: builtins.list[str] | None = None,
+        devices: builtins.list[str] | None = None,
         trigger: str | None = None,
         min_interval: float | None = None,
         for_: float | None = None,
@@ -331,7 +327,8 @@ class Client:
         A reason makes a hold a lock-out. A label marks a hold, and a release with a
         label ends only the holds that have it.
 
-        A velocity that rules reduced returns {"limited_by": [names]}.
+        A velocity that rules reduced returns {"limited_by": [names]}. A velocity or stop
+        for a pattern returns each robot's outcome in "robots", even if some have failed.
         """
         self._open()
         fields = _fields(args=list(args) or None, interface=interface, index=index, ttl=ttl, key=key, reason=reason, label=label)
@@ -361,6 +358,13 @@ class Client:
         "robots" does, and "ended" lists the standing holds that have ended.
         """
         return require_confirmed(await self.command(robot, "release"))
+
+    async def reset(self, robot: str) -> HoldResult:
+        """Returns a simulated robot, or all that match a pattern, to the start, and begins a new trial.
+
+        Raises unless every robot and broker has confirmed.
+        """
+        return require_confirmed(await self.command(robot, "reset"))
 
     @checked_reading
     async def publish(

@@ -1,7 +1,5 @@
 """Sends commands and lists in the order issued, and queues those that the broker would refuse."""
 
-from __future__ import annotations
-
 import asyncio
 import math
 import time
@@ -11,7 +9,7 @@ from dataclasses import dataclass
 from typing import Any, NamedTuple
 
 from .errors import CallboardError, unavailable
-from .halts import cancels, is_halt
+from .halts import cancelled_by, cancels, ends_motions, is_halt, share_robot
 from .hold import has_pattern
 from .messages import Message
 
@@ -19,6 +17,7 @@ MAX_IN_FLIGHT = 56  # a broker accepts 64, but may still count some that it has 
 MAX_QUEUED = 65536
 MAX_YIELD = 1.0  # s
 DEFAULT_TTL = 2.0  # s, of a command without a key
+RESET_TTL = 10.0  # s
 DRIFT = 200e-6  # the assumed limit on how much clock rates differ
 KEEP_CLOCK = 30.0  # s that a reading is preferred to newer ones
 
@@ -76,7 +75,7 @@ class Commands:
         self._counter += 1
         call = Call(message, answer, self._counter, time.monotonic(), is_streamed)
         halts = is_halt(message)
-        if halts:
+        if ends_motions(message):
             self._cancel_motions(message)
         is_urgent = halts and not self._repeats_zero(call)
         self._note_parking(call)
@@ -179,7 +178,8 @@ class Commands:
         """
         m = call.message
         call.queued_at = call.issued
-        last = next((c for c in reversed(self._queue) if c.message.get("robot") == m["robot"]), None) if call.is_streamed else None
+        same_robot = (c for c in reversed(self._queue) if "robot" in c.message and share_robot(m, c.message))
+        last = next(same_robot, None) if call.is_streamed else None
         if not last or not last.is_streamed or last.message.get("index") != m.get("index") or (is_halt(last.message) and not is_halt(m)):
             self._queue[call] = None
             return
@@ -195,7 +195,7 @@ class Commands:
     def _cancel_motions(self, halt: Message) -> None:
         for call in [call for call in self._queue if not call.was_sent and cancels(halt, call.message)]:
             self.withdraw(call)
-            call.fail(CallboardError("cancelled", f'the command was not sent, because a later "{halt["name"]}" for "{halt["robot"]}" cancelled it'))
+            call.fail(cancelled_by(halt))
 
     def _expire(self, call: Call) -> None:
         self.withdraw(call)
@@ -225,12 +225,18 @@ def is_superseded(error: CallboardError) -> bool:
     return error.code == "unavailable" and "a later command of the same client" in error.message
 
 
+def is_overtaken(error: CallboardError) -> bool:
+    """Reports whether a broker dropped or interrupted a command for a later one."""
+    return is_superseded(error) or (error.code == "unavailable" and "of the same client interrupted it" in error.message)
+
+
 def remaining(call: Call) -> float:
     """Returns for how many more seconds a command may start."""
     m = call.message
     if m["op"] != "command" or (m["name"] in ("stop", "hold") and not m.get("ttl")):
         return math.inf
-    return min(float(m.get("ttl") or DEFAULT_TTL), _duration(m)) - (time.monotonic() - call.issued)
+    default_ttl = RESET_TTL if m["name"] == "reset" else DEFAULT_TTL
+    return min(float(m.get("ttl") or default_ttl), _duration(m)) - (time.monotonic() - call.issued)
 
 
 def _duration(m: Message) -> float:

@@ -1,7 +1,5 @@
 """Sends the commands of live steps. A velocity is bounded, and extended while the loop advances."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import math
@@ -11,9 +9,9 @@ from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
 from typing import Any
 
-from .commands import is_superseded
+from .commands import is_overtaken, is_superseded
 from .errors import CallboardError, unavailable
-from .halts import is_halt
+from .halts import cancelled_by, cancels, ends_motions, is_halt, share_robot
 from .hold import has_pattern, refused_by_hold, require_confirmed
 from .messages import Message
 
@@ -27,6 +25,7 @@ MAX_LANE_OVERLAP = 12
 STOP_TTL = 1.0  # s
 WARN_EVERY = 10.0  # s, for each robot
 TOO_SLOW = f"the loop did not renew it within {BOUND} s"
+TAKES_NO_PATTERN = "a live loop renews the velocity of each robot, so it takes no pattern; name each robot"
 RENEWED_LATE = "it was renewed too late, because the loop sends more commands than the connection carries"
 
 Send = Callable[[Message], Awaitable[Any]]
@@ -51,17 +50,31 @@ class _Job:
 
 @dataclass(slots=True)
 class _Lane:
-    """One robot's commands, which are sent in order."""
+    """Paces one robot's commands, so that a slow robot cannot fill the client's queue."""
 
     robot: str
-    jobs: deque[_Job] = field(default_factory=deque)
-    worker: asyncio.Task[None] | None = None
+    jobs: deque[_Job] = field(default_factory=deque)  # that wait
     latest: _Job | None = None  # to be queued
-    overlap: set[asyncio.Task[None]] = field(default_factory=set)  # unanswered jobs that the worker no longer waits for
+    last_sent: _Job | None = None
+    awaited: _Job | None = None  # the next job waits for its answer
+    unanswered: set[asyncio.Task[None]] = field(default_factory=set)
     running: _Velocity | None = None
     goal: bool = False  # one may be running
     warned: float = -math.inf
     confirmed_until: float = 0  # the latest deadline that the broker has confirmed since the robot started; 0: none
+
+    def repeats_zero(self, halt: _Job) -> bool:
+        """Reports whether a halt only renews the velocity of 0 that was sent last."""
+        last = self.last_sent
+        if not last or not last.velocity or not halt.velocity:
+            return False
+        return is_halt(last.command) and last.velocity.device == halt.velocity.device
+
+    def take(self, matches: Callable[[Message], bool]) -> list[_Job]:
+        """Removes the waiting jobs that match, and returns them."""
+        taken = [job for job in self.jobs if matches(job.command)]
+        self.jobs = deque(job for job in self.jobs if not matches(job.command))
+        return taken
 
 
 class Drive:
@@ -69,8 +82,6 @@ class Drive:
         self.refusal: CallboardError | None = None  # the first
         self._send = send
         self._lanes: dict[str, _Lane] = {}
-        self._deferred: deque[tuple[Message, float]] = deque()  # a pattern waits for all lanes, and they wait for it
-        self._pattern: _Lane | None = None  # of the latest pattern
         self._may_overlap = may_overlap
         self._is_backlogged = is_backlogged
         self._limited_by: dict[str, list[str]] = {}
@@ -84,30 +95,17 @@ class Drive:
                 lane.running = None
                 if v.until < v.end:
                     self._interrupt(lane, v.why or TOO_SLOW)
-        self._deferred.extend((command, now) for command in batch)
-        self._start_deferred()
-        if self._deferred:  # they may end the velocities
-            return
+        for command in batch:
+            self._start(command, now)
+        for command in batch:  # only now, because a step's velocity replaces its earlier one
+            self._advance(self._lanes[command["robot"]])
         for lane in self._lanes.values():
-            if (v := lane.running) and not lane.worker and v.until < min(v.end, now + EXTEND_BELOW):
+            if (v := lane.running) and not lane.awaited and v.until < min(v.end, now + EXTEND_BELOW):
                 v.why = v.why or silent.get(lane.robot, "")
                 if not v.why:
                     v.until = min(v.end, now + BOUND)
-                    self._queue(lane, _Job({**v.device, "name": "extend", "args": []}, v, v.until))
-
-    def _start_deferred(self) -> None:
-        """Starts commands up to the first that must wait."""
-        while self._deferred and not (self._pattern and self._pattern.worker):
-            command, issued = self._deferred[0]
-            if has_pattern(command) and self._workers():
-                return
-            self._deferred.popleft()
-            self._start(command, issued)
-            if has_pattern(command):
-                self._pattern = self._lanes[command["robot"]]
-
-    def _workers(self) -> list[asyncio.Task[None]]:
-        return [task for lane in self._lanes.values() for task in (lane.worker, *lane.overlap) if task and not task.done()]
+                    lane.latest = _Job({**v.device, "name": "extend", "args": []}, v, v.until)
+                    self._send_job(lane, lane.latest)
 
     def report(self) -> tuple[dict[str, list[str]], dict[str, str]]:
         """Returns the reductions and interruptions since the last call."""
@@ -117,19 +115,21 @@ class Drive:
 
     async def halt(self) -> None:
         """Stops the robots that the loop drives, and waits for all answers."""
-        while self._deferred and (workers := self._workers()):
-            await asyncio.wait(workers)
         now = time.monotonic()
         for lane in self._lanes.values():
             if lane.goal or (lane.running and now < lane.running.until):
                 self._start({"robot": lane.robot, "name": "stop", "ttl": STOP_TTL}, now)
-        while workers := self._workers():
-            await asyncio.wait(workers)
+        while unanswered := [task for lane in self._lanes.values() for task in lane.unanswered]:
+            await asyncio.wait(unanswered)
 
     def _start(self, command: Message, now: float) -> None:
+        """Adds a command to its lane, or sends it if it must not wait."""
         robot, name, args = command["robot"], command["name"], command.get("args", [])
         lane = self._lanes.setdefault(robot, _Lane(robot))
         job = _Job(command)
+        if name == "velocity" and has_pattern(command):
+            self._failed(lane, job, CallboardError("bad_message", TAKES_NO_PATTERN))
+            return
         if name == "velocity" and (duration := _duration(args)):
             speeds = [*args, 0, 0][:3]
             device = {k: v for k, v in command.items() if k not in ("name", "args")}
@@ -144,50 +144,74 @@ class Drive:
                 lane.jobs.pop()  # it would be replaced at once
         elif name in ("stop", "goto", "goal"):
             lane.running, lane.goal = None, lane.goal or name != "stop"
-        self._queue(lane, job)
-
-    def _queue(self, lane: _Lane, job: _Job) -> None:
+        elif name == "reset":
+            self._forget_velocities(command)
         lane.latest = job
-        lane.jobs.append(job)
-        lane.worker = lane.worker or asyncio.create_task(self._work(lane))
+        if ends_motions(command):
+            self._cancel_motions(command)
+        is_urgent = is_halt(command) and not lane.repeats_zero(job)
+        if is_urgent or has_pattern(command):
+            self._flush(command)
+            self._send_job(lane, job)
+        else:
+            lane.jobs.append(job)
 
-    async def _work(self, lane: _Lane) -> None:
-        while lane.jobs:
-            job = lane.jobs.popleft()
-            answer = asyncio.create_task(self._attempt(lane, job))
-            if not await self._overlaps(lane, job, answer):
-                await answer
-        lane.worker = None
-        self._start_deferred()
+    def _forget_velocities(self, reset: Message) -> None:
+        """Stops extending the velocities that a reset ends."""
+        for lane in self._lanes_of(reset):
+            if share_robot(reset, {"robot": lane.robot, "name": "extend"}):
+                lane.running = None
 
-    async def _overlaps(self, lane: _Lane, job: _Job, answer: asyncio.Task[None]) -> bool:
-        """Reports whether the lane continues without a job's answer, because that is slow."""
-        if has_pattern(job.command):
-            return False
-        while True:
-            await asyncio.wait([answer], timeout=STREAM_INTERVAL)
-            if answer.done():
-                return False
-            if self._may_pass(lane, job):
-                lane.overlap.add(answer)
-                return True
+    def _lanes_of(self, command: Message) -> list[_Lane]:
+        """Returns the lanes that a command may concern."""
+        return list(self._lanes.values()) if has_pattern(command) else [self._lanes[command["robot"]]]
 
-    def _may_pass(self, lane: _Lane, job: _Job) -> bool:
-        """Reports whether the lane's next job may go before this one's answer.
+    def _cancel_motions(self, halt: Message) -> None:
+        """Removes the waiting jobs that would undo a halt. A velocity that the loop has replaced is no loss."""
+        for lane in self._lanes_of(halt):
+            for job in lane.take(lambda waiting: cancels(halt, waiting)):
+                if not job.velocity or job.velocity is lane.running:
+                    self._failed(lane, job, cancelled_by(halt))
 
-        A stop passes any job that may still be queued, and cancels it if it is a motion.
-        """
-        if self._is_backlogged() and any(is_halt(later.command) for later in lane.jobs):
-            return True
-        return job.velocity is not None and len(lane.overlap) < MAX_LANE_OVERLAP and self._may_overlap(job.command)
+    def _flush(self, command: Message) -> None:
+        """Sends the waiting jobs of a command's robots, so that it follows them."""
+        for lane in self._lanes_of(command):
+            for job in lane.take(lambda waiting: share_robot(command, waiting)):
+                self._send_job(lane, job)
+
+    def _advance(self, lane: _Lane) -> None:
+        """Sends a lane's next job, unless it must wait for an answer."""
+        if not lane.awaited and lane.jobs:
+            self._send_job(lane, lane.jobs.popleft())
+
+    def _send_job(self, lane: _Lane, job: _Job) -> None:
+        """Passes a job to the client's queue. Tasks start in the order of their creation."""
+        lane.last_sent = job
+        lane.awaited = job
+        task = asyncio.create_task(self._attempt(lane, job))
+        lane.unanswered.add(task)
+        task.add_done_callback(lane.unanswered.discard)
+        if job.velocity:
+            asyncio.get_running_loop().call_later(STREAM_INTERVAL, self._limit_wait, lane, job)
+
+    def _limit_wait(self, lane: _Lane, job: _Job) -> None:
+        """Lets a lane continue without the answer to a velocity or extension, because that is slow."""
+        if lane.awaited is not job:
+            return
+        if len(lane.unanswered) <= MAX_LANE_OVERLAP and self._may_overlap(job.command):
+            lane.awaited = None
+            self._advance(lane)
+        else:
+            asyncio.get_running_loop().call_later(STREAM_INTERVAL, self._limit_wait, lane, job)
 
     async def _attempt(self, lane: _Lane, job: _Job) -> None:
         try:
             await self._do(lane, job)
         except CallboardError as error:
             self._failed(lane, job, error)
-        lane.overlap -= {asyncio.current_task()}
-        self._start_deferred()
+        if lane.awaited is job:
+            lane.awaited = None
+            self._advance(lane)
 
     async def _do(self, lane: _Lane, job: _Job) -> None:
         command = job.command
@@ -219,6 +243,9 @@ class Drive:
         v, name = job.velocity, job.command["name"]
         if v and lane.latest is not job and is_superseded(error):  # the later command has its own answer
             return
+        is_repeated = lane.latest is not None and lane.latest is not job and lane.latest.command["name"] == name
+        if has_pattern(job.command) and is_repeated and is_overtaken(error):  # likewise
+            return
         if v and name == "extend":
             v.why = f"the broker did not extend it: {error.message}"
             if error.code == "conflict" and lane.running is v:
@@ -233,6 +260,10 @@ class Drive:
         if v and error.code in ("unavailable", "overloaded", "lost"):
             v.why = error.message
             self._interrupt(lane, v.why)
+            return
+        awaited_reset = error.code == "unavailable" and " is being reset;" in error.message and name != "reset"
+        if awaited_reset or (is_overtaken(error) and not has_pattern(job.command)):
+            self._interrupt(lane, error.message)
             return
         refusal = CallboardError(error.code, f'command "{name}" for robot "{lane.robot}": {error.message}')
         _log.warning("callboard: %s", refusal)  # the loop may have been left

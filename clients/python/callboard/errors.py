@@ -1,7 +1,5 @@
 """What a broker, or the connection, could not do."""
 
-from __future__ import annotations
-
 from typing import Any
 
 

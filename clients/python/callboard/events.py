@@ -1,7 +1,5 @@
 """What a client delivers."""
 
-from __future__ import annotations
-
 from dataclasses import dataclass, field
 from typing import Any, TypedDict, Union
 
@@ -53,6 +51,7 @@ class Notification:
     subscriptions: list[Match]
     reading: dict[str, Any] | None  # the object that conditions see, unless all subscriptions select
     messages: str | None = None  # if a subscription asks for them: the reading's Player messages, in Base64
+    trial: int = 0  # counts the resets of the robot's world
 
     def values(self, id: str) -> dict[str, Any]:
         """Returns what a subscription has selected."""
@@ -89,7 +88,7 @@ class Robot:
 class BlindCause:
     """A missing input and the robots that lack it."""
 
-    # no_device, no_reading, silent, stale, unseen, no_value, away, no_pose, other_robot or failed
+    # no_device, no_reading, silent, stale, unseen, no_value, away, no_pose, other_robot, resetting or failed
     cause: str  # a newer broker may have more
     of: str  # the interface, device, field, other robot or error; "" if the cause needs none
     message: str  # for people, such as "no bumper"

@@ -1,7 +1,5 @@
 """Chooses the unread notifications that a full queue gives up."""
 
-from __future__ import annotations
-
 from collections import defaultdict
 from collections.abc import Mapping
 from dataclasses import dataclass

@@ -1,9 +1,8 @@
 """Decides which commands bypass the queue, and which queued ones they cancel."""
 
-from __future__ import annotations
-
 import re
 
+from .errors import CallboardError
 from .hold import has_pattern
 from .messages import Message
 
@@ -19,6 +18,11 @@ def is_halt(m: Message) -> bool:
     return bool(speeds) and all(speed == 0 for speed in speeds) and m.get("interface") in (None, "", "position2d")
 
 
+def ends_motions(m: Message) -> bool:
+    """Reports whether a message cancels the queued motions of its robots. A reset does, but keeps its place in the queue."""
+    return is_halt(m) or m.get("name") == "reset"
+
+
 def cancels(halt: Message, queued: Message) -> bool:
     """Reports whether a queued message would undo a halt that overtakes it."""
     if halt["name"] == "hold":
@@ -26,11 +30,19 @@ def cancels(halt: Message, queued: Message) -> bool:
     else:
         indexes = {halt.get("index"), queued.get("index")} - {None}
         undoes = queued.get("name") in MOTIONS and len(indexes) < 2
-    if not undoes or is_halt(queued):
-        return False
-    if has_pattern(queued):  # two patterns may share a robot
-        return has_pattern(halt) or _matches(queued["robot"], halt["robot"])
-    return _matches(halt["robot"], queued["robot"]) if has_pattern(halt) else bool(halt["robot"] == queued["robot"])
+    return undoes and not is_halt(queued) and share_robot(halt, queued)
+
+
+def cancelled_by(halt: Message) -> CallboardError:
+    """Returns the error of a command that a halt has cancelled."""
+    return CallboardError("cancelled", f'the command was not sent, because a later "{halt["name"]}" for "{halt["robot"]}" cancelled it')
+
+
+def share_robot(a: Message, b: Message) -> bool:
+    """Reports whether two commands may name the same robot. Any two patterns may."""
+    if has_pattern(b):
+        return has_pattern(a) or _matches(b["robot"], a["robot"])
+    return _matches(a["robot"], b["robot"]) if has_pattern(a) else bool(a["robot"] == b["robot"])
 
 
 def _matches(pattern: str, robot: str) -> bool:

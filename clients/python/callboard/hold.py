@@ -1,7 +1,5 @@
 """Results and errors of hold, take and release."""
 
-from __future__ import annotations
-
 from typing import Any, TypedDict, cast
 
 from .errors import CallboardError, unavailable
@@ -9,7 +7,7 @@ from .messages import Message
 
 
 class HoldResult(TypedDict):
-    """The result of hold, take and release. A name gives released, and a pattern robots, unreachable and ended."""
+    """The result of hold, take, release and reset. A name gives released, and a pattern robots, unreachable and ended. A reset always gives robots."""
 
     warnings: list[str]
     locked_out: bool  # confirms a hold's reason
@@ -20,8 +18,8 @@ class HoldResult(TypedDict):
 
 
 def has_pattern(command: Message) -> bool:
-    """Reports whether a command is a stop, hold or release for a pattern of names."""
-    return command["name"] in ("stop", "hold", "release") and any(c in command["robot"] for c in "*?[\\")
+    """Reports whether a command is for a pattern of names."""
+    return command["name"] in ("velocity", "stop", "hold", "release", "reset") and any(c in command["robot"] for c in "*?[\\")
 
 
 def refused_by_hold(error: CallboardError) -> bool:

@@ -1,7 +1,5 @@
 """Who a client is to brokers: its id, session, and the numbers of its attachments."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Any
 

@@ -1,7 +1,5 @@
 """The types of the options that the blocking client passes on to callboard.Client."""
 
-from __future__ import annotations
-
 from collections.abc import Callable
 from ssl import SSLContext
 from typing import TypedDict

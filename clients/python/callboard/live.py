@@ -1,7 +1,5 @@
 """The steps loop against a live broker: forms steps from the readings as they arrive."""
 
-from __future__ import annotations
-
 import asyncio
 import time
 from collections.abc import Awaitable, Callable

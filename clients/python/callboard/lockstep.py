@@ -1,7 +1,5 @@
 """The steps loop: in lockstep under `callboard run`, and otherwise live."""
 
-from __future__ import annotations
-
 import time
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field

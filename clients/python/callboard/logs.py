@@ -1,7 +1,5 @@
 """Reports problems that no call can raise."""
 
-from __future__ import annotations
-
 import logging
 import sys
 import traceback

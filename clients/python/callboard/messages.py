@@ -1,18 +1,21 @@
 """What a broker says, checked before the client counts with it."""
 
-from __future__ import annotations
-
 import json
 import math
 from typing import Any, Callable
 
-from . import cbor
+from . import cbor, packed
 from .errors import CallboardError
 
 MAX_NUMBER = 2**53 - 1  # every program's JSON has those up to it
 MAX_ID = 256  # bytes
 MAX_HEARTBEAT = 3600  # s
 MAX_MESSAGE = 1 << 20  # bytes
+BYTES_PER_NUMBER = 4  # that a packed number adds to a message's size, since a short run can fill a long list
+
+SUBPROTOCOL_JSON = "callboard.v1"
+SUBPROTOCOL_CBOR = "callboard.v1.cbor"
+SUBPROTOCOL_PACKED = "callboard.v1.packed"
 
 
 def _text(v: Any) -> bool:
@@ -124,6 +127,7 @@ _FIELDS: dict[str, list[tuple[str, str, Check]]] = {
         ("interface", "a string", _string),
         ("index", "a number from 0 to 65535", lambda v: v is None or (whole(v, 0) and v < 1 << 16)),
         ("time", "a number", _maybe_number),
+        ("trial", "a 32-bit non-negative integer", lambda v: v is None or (whole(v, 0) and v < 1 << 32)),
         ("subscriptions", "a list of objects with id", lambda v: _list(v, _match)),
     ],
     "gap": [
@@ -204,11 +208,15 @@ _FIELDS: dict[str, list[tuple[str, str, Check]]] = {
 }
 
 
-def _decode(data: str | bytes, is_cbor: bool) -> Any:
+def _decode(data: str | bytes, subprotocol: str) -> tuple[Any, int]:
+    """Returns a message, and how many numbers were packed."""
+    if isinstance(data, bytes) and subprotocol == SUBPROTOCOL_PACKED:
+        return packed.decode(data, _JSON.decode)
+    is_cbor = subprotocol == SUBPROTOCOL_CBOR
     if isinstance(data, str) and not is_cbor:
-        return _JSON.decode(data)
+        return _JSON.decode(data), 0
     if isinstance(data, bytes) and is_cbor:
-        return cbor.decode(data)
+        return cbor.decode(data), 0
     raise malformed("a text message, expected CBOR" if is_cbor else "a binary message, expected text")
 
 
@@ -219,12 +227,14 @@ def _constant(name: str) -> Any:
 _JSON = json.JSONDecoder(parse_constant=_constant)
 
 
-def read(data: str | bytes, is_cbor: bool) -> Message:
-    """Reads a message. What a newer broker may say passes; what is malformed is an error."""
+def read(data: str | bytes, subprotocol: str) -> tuple[Message, int]:
+    """Returns a message and its size in bytes. What a newer broker may say passes; what is malformed is an error."""
     try:
-        m = _decode(data, is_cbor)
+        m, packed_numbers = _decode(data, subprotocol)
+    except packed.FrameError as error:
+        raise malformed(f"a malformed packed frame: {error}") from None
     except (ValueError, RecursionError):
-        raise malformed(f"a message that is not {'CBOR' if is_cbor else 'JSON'}") from None
+        raise malformed(f"a message that is not {'CBOR' if subprotocol == SUBPROTOCOL_CBOR else 'JSON'}") from None
     if not isinstance(m, dict) or not _text(m.get("op")):
         raise malformed("a message without op, expected an object that has one")
     for name, expected, right in _FIELDS.get(m["op"], []):
@@ -240,7 +250,7 @@ def read(data: str | bytes, is_cbor: bool) -> Message:
         raise _wrong(m, "to", "a number greater than or equal to from")
     if m["op"] == "reply" and not m.get("id") and not m.get("key"):
         raise _wrong(m, "id", "a string when key is absent")
-    return m
+    return m, len(data) + BYTES_PER_NUMBER * packed_numbers
 
 
 def _wrong(m: Message, name: str, expected: str) -> CallboardError:

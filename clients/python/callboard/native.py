@@ -1,7 +1,5 @@
 """Converts the values of NumPy and similar libraries to Python's own, without importing them."""
 
-from __future__ import annotations
-
 import json
 from collections.abc import Mapping
 from numbers import Integral, Real

@@ -1,7 +1,5 @@
 """Checks the options of calls, so that a mistake is an error before anything is sent."""
 
-from __future__ import annotations
-
 import difflib
 import functools
 import inspect
@@ -9,15 +7,15 @@ import itertools
 import math
 import reprlib
 import ssl
+from annotationlib import Format
 from collections.abc import Callable, Collection, Mapping
 from numbers import Integral, Real
-from typing import Any, TypeVar, cast
+from typing import Any, cast
 
 from .errors import CallboardError
 from .native import native
 
 Rule = Callable[[Any, str], str]  # returns what is wrong with a named value, or ""
-F = TypeVar("F", bound=Callable[..., Any])
 
 
 def _suggestion(word: str, known: Collection[str]) -> str:
@@ -101,7 +99,9 @@ class _Parameters:
     """The parameters of a method, without self."""
 
     def __init__(self, method: Callable[..., Any]) -> None:
-        parameters = list(inspect.signature(method).parameters.values())[1:]
+        # The annotations can name classes that are not defined yet.
+        signature = inspect.signature(method, annotation_format=Format.FORWARDREF)
+        parameters = list(signature.parameters.values())[1:]
         self._call = method.__name__.replace("__init__", "Client")
         self._local = self._call in ("Client", "serve")  # these do not wait for a broker
         self._rules = {p.name: _RULES[p.name] for p in parameters}
@@ -141,7 +141,7 @@ def check_timeout(timeout: float | None) -> None:
         raise CallboardError("bad_message", wrong)
 
 
-def checked_reading(method: F) -> F:
+def checked_reading[F: Callable[..., Any]](method: F) -> F:
     """Like checked, for a method that publishes. A mistake also ends the device's last event."""
 
     def reject(client: Any, args: tuple[Any, ...], keywords: dict[str, Any]) -> None:
@@ -150,7 +150,7 @@ def checked_reading(method: F) -> F:
     return checked(method, reject)
 
 
-def checked(method: F, on_mistake: Callable[..., None] | None = None) -> F:
+def checked[F: Callable[..., Any]](method: F, on_mistake: Callable[..., None] | None = None) -> F:
     """Makes a method check its arguments by their names."""
     parameters = _Parameters(method)
 

@@ -1,7 +1,5 @@
 """Sends readings in call order, and resends those that await replies."""
 
-from __future__ import annotations
-
 import asyncio
 import math
 import secrets

@@ -1,7 +1,5 @@
 """Events on their way to the program."""
 
-from __future__ import annotations
-
 import asyncio
 from collections import deque
 from collections.abc import Callable

@@ -4,8 +4,6 @@ Made of the views of conditions by go test ./clients/conformance -run TestReadin
 Numbers that are not finite are None.
 """
 
-from __future__ import annotations
-
 from typing import TypedDict
 
 

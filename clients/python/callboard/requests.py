@@ -1,7 +1,5 @@
 """Commands and lists, and their answers."""
 
-from __future__ import annotations
-
 import asyncio
 from typing import Any
 

@@ -1,7 +1,5 @@
 """Which broker the client is attached to."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 import random

@@ -1,7 +1,5 @@
 """What a program was told of robots: which are away, and up to which version of each broker's."""
 
-from __future__ import annotations
-
 from collections import deque
 from typing import NamedTuple
 

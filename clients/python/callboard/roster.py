@@ -1,7 +1,5 @@
 """The brokers that a client may attach to."""
 
-from __future__ import annotations
-
 import re
 from dataclasses import dataclass, replace
 from typing import Any

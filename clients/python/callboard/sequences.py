@@ -7,8 +7,6 @@ brought (wire), beginning with what its hello told as handled. What was given
 and comes again is dropped.
 """
 
-from __future__ import annotations
-
 from dataclasses import dataclass
 from typing import Callable
 

@@ -1,7 +1,5 @@
 """The queues that a client serves, and the tasks that it has in hand."""
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import dataclass
 from typing import Any, Awaitable, Callable

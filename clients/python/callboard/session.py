@@ -1,7 +1,5 @@
 """What goes on over connections: who this is, what is subscribed, how far each source is."""
 
-from __future__ import annotations
-
 import asyncio
 import json
 import secrets
@@ -266,7 +264,7 @@ class Session:
         connection = self._connection
         assert connection
         try:
-            m = read(data, self._config.cbor)
+            m, size = read(data, connection.subprotocol)
             if max(len(self._sequences), len(self._robots.come.seen)) > MAX_SOURCES:
                 raise malformed(f"more than {MAX_SOURCES} sources")
             if not self.attached:
@@ -278,7 +276,7 @@ class Session:
                     raise malformed(f"{m['op']} before welcome")
                 return
             if m["op"] == "notify":  # the common case
-                self._notified(m, len(data))
+                self._notified(m, size)
                 return
             takes: dict[str, Callable[[Message, int], None]] = {
                 "subscribed": self._subscribed,
@@ -299,7 +297,7 @@ class Session:
                 "stepped": self._stepped,
             }
             if take := takes.get(m["op"]):  # what else a newer broker may say is nothing
-                take(m, len(data))
+                take(m, size)
         except CallboardError as error:
             connection.end(error)
 
@@ -408,6 +406,7 @@ class Session:
         event = Notification(
             source, seq, skipped, m.get("robot") or "", m.get("interface") or "", m.get("index") or 0, m.get("time"), matches, m.get("reading"), m.get("messages")
         )
+        event.trial = int(m.get("trial") or 0)
         item = Item(event, 2 * size, source, s, seq)
         if self._numbered(source, s, given, fresh, fault, item):
             self._believe(m, item)

@@ -1,7 +1,5 @@
 """Pairs of brokers, of which one is active and the other takes over."""
 
-from __future__ import annotations
-
 import asyncio
 import logging
 from typing import Any, Awaitable, Callable
@@ -140,7 +138,7 @@ class Listener:
 
     def _says_active(self, connection: Connection, data: str | bytes) -> bool:
         try:
-            m = read(data, self._config.cbor)
+            m, _ = read(data, connection.subprotocol)
             if m["op"] == "active" and not whole(m.get("term"), 0):
                 raise malformed("active without a term")
         except CallboardError as error:

@@ -1,7 +1,5 @@
 """A subscription and the change of it that is under way."""
 
-from __future__ import annotations
-
 import asyncio
 from dataclasses import dataclass
 from typing import Any

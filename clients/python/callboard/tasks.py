@@ -1,7 +1,5 @@
 """Tasks that are asked for, and commands with a key."""
 
-from __future__ import annotations
-
 import asyncio
 import secrets
 from dataclasses import dataclass

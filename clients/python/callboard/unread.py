@@ -1,7 +1,5 @@
 """Notifications that arrive before the program first asks for an event."""
 
-from __future__ import annotations
-
 from .events import Gap, Notification
 from .eviction import Load, victims
 from .queue import Item, Queue

@@ -43,8 +43,9 @@ def event_of(event: Any) -> dict[str, Any]:
     if isinstance(event, callboard.Failure):
         return {"event": name, **shown(event.error), "id": event.error.id, "ended": event.ended}
     out = {"event": name, **shown(event)}
-    if not out.get("skipped"):
-        out.pop("skipped", None)
+    for counter in ("skipped", "trial"):
+        if not out.get(counter):
+            out.pop(counter, None)
     out.pop("error", None)
     return out
 

@@ -13,17 +13,13 @@ from unittest import mock
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
-from websockets.exceptions import ConnectionClosedError
+from websockets.asyncio.server import serve
+from websockets.exceptions import ConnectionClosedError, ConnectionClosedOK
 from websockets.typing import Subprotocol
 
 import callboard
 from callboard.blocking import Client, Task
 from callboard.connection import Connection
-
-try:
-    from websockets.asyncio.server import serve  # type: ignore[import-not-found, unused-ignore]
-except ImportError:  # before 13
-    from websockets.legacy.server import serve  # type: ignore[assignment, unused-ignore]
 
 
 class Broker:
@@ -192,6 +188,7 @@ class Lost:
 
     def __init__(self) -> None:
         self.lost = asyncio.Event()
+        self.transport = mock.Mock()
 
     async def send(self, _: Any) -> None:
         self.lost.set()
@@ -204,7 +201,44 @@ class Lost:
         raise ConnectionClosedError(None, None)
 
 
+class Backlogged:
+    """A socket that, like a real one, gets the answer to its close frame only after the earlier messages."""
+
+    def __init__(self, unread: int) -> None:
+        self.unread = unread
+        self.transport = mock.Mock()
+        self.closing = asyncio.Event()
+        self.answered = asyncio.Event()
+
+    async def recv(self) -> str:
+        await self.closing.wait()
+        if self.unread == 0:
+            self.answered.set()
+            raise ConnectionClosedOK(None, None)
+        self.unread -= 1
+        return "{}"
+
+    async def close(self, *_: Any) -> None:
+        self.closing.set()
+        await self.answered.wait()
+
+
 class Connections(unittest.TestCase):
+    def test_closing_discards_the_messages_in_flight(self) -> None:
+        async def close() -> None:
+            socket = Backlogged(100)
+            listener = mock.Mock()
+            connection = Connection("ws://b/ws", socket, 0, str)
+            connection.received = listener
+            connection.ended = listener
+            connection.start()
+            connection.close()
+            await connection.gone()
+            self.assertEqual(socket.unread, 0)
+            listener.assert_not_called()
+
+        asyncio.run(close())
+
     def test_a_loss_that_the_writer_notices_first(self) -> None:
         async def lose() -> callboard.CallboardError:
             ended: asyncio.Future[callboard.CallboardError] = asyncio.get_running_loop().create_future()

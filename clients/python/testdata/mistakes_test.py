@@ -13,6 +13,7 @@ import pickle
 import signal
 import sys
 import time
+import typing
 import unittest
 from collections.abc import Callable
 from concurrent.futures import Future
@@ -108,7 +109,8 @@ class Mistakes(unittest.TestCase):
 
         with Client(URL) as client:
             process = multiprocessing.get_context("fork").Process(target=child)
-            process.start()
+            with self.assertWarnsRegex(DeprecationWarning, "multi-threaded"):
+                process.start()
             process.join()
             self.assertEqual(process.exitcode, 0)
             client.list("robots")
@@ -250,7 +252,7 @@ class Mistakes(unittest.TestCase):
         for name in ["__init__", "subscribe", "update", "command", "publish", "start_publish"]:
             options = inspect.getfullargspec(inspect.unwrap(getattr(callboard.Client, name))).kwonlyargs
             *_, rest = inspect.signature(getattr(Client, name)).parameters.values()
-            typed = getattr(callboard.keywords, rest.annotation.removeprefix("Unpack[").removesuffix("]"))
+            (typed,) = typing.get_args(rest.annotation)
             self.assertCountEqual(typed.__annotations__, options)
 
 

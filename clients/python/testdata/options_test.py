@@ -99,6 +99,13 @@ class Options(unittest.IsolatedAsyncioTestCase):
         self.assertEqual(json.dumps([[c["args"], c.get("index")] for c in batch]), "[[[0.5, 0.0, -1.0], null], [[0.5, 0, -1.0, 2.0], 1], [[true], null]]")
         await self.refused(CallboardError, [(lambda: step.command("r0", "velocity", np.float32("nan")), r"args\[0\] is nan")])
 
+    def test_signatures_can_be_inspected(self) -> None:
+        """The method list hides the built-in type from the annotations of its class."""
+        for client in Client, blocking.Client:
+            for _, member in inspect.getmembers(client):
+                if inspect.isfunction(function := getattr(member, "fget", member)):
+                    inspect.signature(function)
+
 
 if __name__ == "__main__":
     unittest.main()

@@ -1,4 +1,4 @@
-"""Tests which connections use a proxy. Needs websockets 15 or later."""
+"""Tests which connections use a proxy."""
 
 import asyncio
 import os

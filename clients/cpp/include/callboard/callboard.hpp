@@ -1,4 +1,4 @@
-// The C++17 client library for Callboard. It delivers each match of a condition once, in order.
+// The C++23 client library for Callboard. It delivers each match of a condition once, in order.
 //
 //   callboard::Client client;
 //   client.subscribe("laser.front < 0.8", {{"trigger", "change"}});
@@ -82,6 +82,7 @@ class Event {
 
   const std::string& robot() const;  // empty if the event names none
   double time() const;               // of the reading, in s; NaN if there is none
+  std::uint64_t trial() const;       // counts the resets of the robot's world; 0 until the first
   // The reading, and a subscription's selected values. Each is null if absent.
   const Json& reading() const;
   const Json& values(const std::string& subscription) const;
@@ -144,7 +145,9 @@ class Client {
   // Like command, but does not wait.
   [[nodiscard]] Reply start_command(const std::string& robot, const std::string& name, const Json& args = {}, const Json& options = {});
   Json stop(const std::string& robot) { return command(robot, "stop"); }
-  // Drives at the given m/s, m/s and rad/s. The robot stops after the duration.
+  // Returns a simulated robot, or all that match a pattern, to the start, and begins a new trial.
+  Json reset(const std::string& robot) { return command(robot, "reset"); }
+  // Drives a robot, or all that match a pattern, at the given m/s, m/s and rad/s. A robot stops after the duration.
   Json velocity(const std::string& robot, double forward, double sideways, double turn, Seconds duration) {
     return command(robot, "velocity", {forward, sideways, turn, duration.count()});
   }
@@ -162,7 +165,7 @@ class Client {
   void move(const std::string& url);
   // Returns the value for Config::resume. It covers only the handled events.
   Json state() const;
-  // Disconnects, and ends the calls that wait. The destructor also does this.
+  // Disconnects within a second, and then ends the calls that wait. The destructor also does this.
   void close();
 
  private:

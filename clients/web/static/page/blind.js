@@ -3,6 +3,26 @@ import { text } from "./text.js";
 
 const maxCauses = 4;
 const maxRobots = 6;
+// In a paused recording, the broker has had few readings or none, so these causes count only if playback has shown them.
+const untilPlayed = ["no_reading", "no_pose", "other_robot", "filling", "no_sample"];
+
+/** @typedef {{blind: import("../callboard.js").BlindCause[]}} Blinded */
+
+/** @type {WeakMap<object, string[]>} the causes that each watch had during playback */
+const causesWhilePlaying = new WeakMap();
+
+/**
+ * Returns the causes for which a subscription is known to be blind.
+ * @param {{subscription: Blinded | null, flood: Blinded | null}} watch
+ * @param {import("./pauses.js").Pauses} pauses
+ */
+export function blindCauses(watch, pauses) {
+  const causes = watch.subscription?.blind ?? watch.flood?.blind ?? [];
+  if (pauses.isRecordingPlaying) causesWhilePlaying.set(watch, causes.map(({ cause }) => cause));
+  if (!pauses.isRecordingPaused) return causes;
+  const confirmed = causesWhilePlaying.get(watch) ?? [];
+  return causes.filter(({ cause }) => !untilPlayed.includes(cause) || confirmed.includes(cause));
+}
 
 /**
  * Shows for which robots a condition lacks an input, one item for each cause.

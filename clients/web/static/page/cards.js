@@ -1,6 +1,8 @@
 import { byId, h, icon, setText } from "./dom.js";
-import { showBlind } from "./blind.js";
+import { blindCauses, showBlind } from "./blind.js";
 import { coloured } from "./condition.js";
+import { CardCounts } from "./cardcounts.js";
+import { coverCounter } from "./covercount.js";
 import { count, rate } from "./format.js";
 import { text } from "./text.js";
 import { summarise } from "./options.js";
@@ -8,15 +10,22 @@ import { summarise } from "./options.js";
 /** The live subscriptions, one card each, with colour, counts and a minute's chart. */
 export class Cards {
   #watches;
+  #robots;
+  #pauses;
+  #robotCounts;
   #actions;
   #list = byId("subscriptions");
   #cards = new Map(); // Watch → {item, parts}
 
-  /** @param {{watches: object, edit: function, filter: function}} parts edit(watch), filter(watch) */
-  constructor({ watches, edit, filter }) {
+  /** @param {{client: object, watches: object, robots: object, pauses: object, edit: function, filter: function}} parts edit(watch), filter(watch) */
+  constructor({ client, watches, robots, pauses, edit, filter }) {
     this.#watches = watches;
+    this.#robots = robots;
+    this.#pauses = pauses;
+    this.#robotCounts = new CardCounts(client);
     this.#actions = { edit, filter };
     watches.on("list", () => this.#arrange());
+    pauses.on("change", () => this.#arrange());
     setInterval(() => this.#count(), 500);
     this.#arrange();
   }
@@ -69,9 +78,8 @@ export class Cards {
     parts.options.hidden = !options.length;
     setText(parts.options, options.join(" · "));
     const s = watch.subscription;
-    setText(parts.robots, s ? text.cards.count(s.robots) : watch.problem || watch.flood ? "" : text.cards.waiting);
     parts.robots.title = text.cards.robots;
-    showBlind(parts.blind, s?.blind ?? watch.flood?.blind ?? []);
+    showBlind(parts.blind, blindCauses(watch, this.#pauses));
     const problem = watch.problem ? watch.problem.message : s?.warning ?? "";
     parts.problem.hidden = !problem;
     parts.problem.classList.toggle("warning", !watch.problem);
@@ -80,12 +88,18 @@ export class Cards {
 
   #count() {
     const now = Date.now();
+    const robots = this.#robots.all;
+    const covered = coverCounter(robots.map((robot) => robot.name));
+    const devices = robots.reduce((sum, robot) => sum + (robot.away ? 0 : robot.devices.length), 0);
+    const isAllPaused = robots.length > 0 && robots.every((robot) => this.#pauses.covers(robot));
     for (const [watch, { parts }] of this.#cards) {
+      const hasNewMatches = parts.count.textContent !== count(watch.meter.total);
+      setText(parts.robots, watch.subscription ? text.cards.count(this.#robotCounts.of(watch, covered(watch.spec), devices)) : watch.problem || watch.flood ? "" : text.cards.waiting);
       setText(parts.count, count(watch.meter.total));
       setText(parts.rate, rate(watch.meter.rate(now)));
       parts.flood.hidden = !watch.flood && !watch.unshown;
       setText(parts.flood, text.cards.flood(watch.unshown, watch.flood?.holding.size));
-      parts.chart.draw(watch.meter.history(now));
+      if (hasNewMatches || !isAllPaused) parts.chart.draw(watch.meter.history(now));
     }
   }
 

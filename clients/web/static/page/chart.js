@@ -1,13 +1,10 @@
 import uPlot from "../lib/uplot/uPlot.esm.js";
-import { colourOf, dashes, isDiscrete } from "./linestyle.js";
+import { axisLabel, colourOf, dashes, isDiscrete } from "./linestyle.js";
 import { timeAxis } from "./timeaxis.js";
 
 /** @import { Trace } from "./trace.js" */
 /** @typedef {{robot: string, trace: Trace, colour: number, valueIndex: number, commanded?: boolean}} Line */
-/** @typedef {{lines: Line[], thresholds: number[], unit: string, marks?: () => {at: number, colour: string}[]}} Content marks are vertical lines in a theme colour */
-
-/** @param {number} v */
-const label = (v) => (Math.abs(v) >= 1e9 ? v.toExponential(3) : String(Number(v.toPrecision(9)))).replace("-", "−");
+/** @typedef {{lines: Line[], thresholds: number[], thresholdLabels?: string[], unit: string, marks?: () => {at: number, colour: string, label?: string}[]}} Content marks are vertical lines in a theme colour */
 
 /** Draws traces on a time axis with uPlot, and pans, zooms and moves the cursor. */
 export class Chart {
@@ -109,7 +106,7 @@ export class Chart {
         { ...axis, size: 22, splits: () => ticks().map((t) => t.at), values: () => ticks().map((t) => (this.#fits(t.at) ? t.label : "")) },
         {
           ...axis, label: this.#content.unit || " ", labelFont: font, labelSize: 14, space: 20,
-          values: (/** @type {unknown} */ _, /** @type {number[]} */ splits) => splits.map(label),
+          values: (/** @type {unknown} */ _, /** @type {number[]} */ splits) => splits.map(axisLabel),
           size: (/** @type {unknown} */ _, /** @type {string[] | null} */ labels) => Math.max(this.#seek ? 58 : 46, ...(labels ?? []).map((l) => 7 * l.length + 5)),
         },
       ],
@@ -153,16 +150,23 @@ export class Chart {
       c.fillRect(plot.valToPos(at, "x", true) - 2 * px, plot.valToPos(value, "y", true) - 2 * px, 4 * px, 4 * px);
     }
     Object.assign(c, { fillStyle: this.#theme.ink, font: `500 ${11 * px}px ${this.#theme.font}`, textAlign: "left", textBaseline: "bottom" });
-    for (const threshold of this.#content.thresholds) {
+    /** @type {{y: number, right: number}[]} */
+    const labels = [];
+    for (const [i, threshold] of this.#content.thresholds.entries()) {
       const y = Math.round(plot.valToPos(threshold, "y", true));
       for (let x = left; x < left + width; x += 9 * px) c.fillRect(x, y, 5 * px, px);
-      c.fillText(`${label(threshold)} ${this.#content.unit}`, left + 4 * px, y - px);
+      const label = this.#content.thresholdLabels?.[i] ?? `${axisLabel(threshold)} ${this.#content.unit}`;
+      const overlapping = labels.filter((other) => Math.abs(other.y - y) < 12 * px);
+      const start = Math.max(left + 4 * px, ...overlapping.map((other) => other.right + 12 * px));
+      c.fillText(label, start, y - px);
+      labels.push({ y, right: start + c.measureText(label).width });
     }
     if (this.#axis.cursor !== null) c.fillRect(Math.round(plot.valToPos(this.#axis.cursor, "x", true)), top, px, height);
-    for (const { at, colour } of this.#content.marks?.() ?? []) {
+    for (const { at, colour, label: name } of this.#content.marks?.() ?? []) {
       c.fillStyle = this.#theme[colour];
       const wide = colour === "danger" ? 3 : 1;
       c.fillRect(Math.round(plot.valToPos(at, "x", true) - ((wide - 1) * px) / 2), top, wide * px, height);
+      if (name) c.fillText(name, plot.valToPos(at, "x", true) + 4 * px, top + 12 * px);
     }
     c.restore();
   }

@@ -9,7 +9,7 @@ const most = 100; // clips shown
 
 /** @typedef {{name: string, rule: string, robot: string, time: number, bytes: number}} Clip */
 
-/** The clips of the broker that served the web UI, with links that open and download them. */
+/** The clips of the broker that the web UI is connected to, with links that open and download them. */
 export class Clips {
   #robots;
   #views;

@@ -12,6 +12,7 @@ export class Composer {
   #box = byId("condition");
   #marks = byId("condition-marks");
   #error = byId("condition-error");
+  #optionsError = byId("options-error");
   #warning = h("p", { id: "condition-warning", class: "problem warning", role: "status", hidden: true });
   #fields = new OptionFields();
   #editing = null; // a Watch
@@ -29,8 +30,14 @@ export class Composer {
     new Completion(this.#box, (before) => offersIn(before, { words, robots }), () => this.#edited());
     new Completion(byId("opt-robots"), (before) => offerRobots(before, { robots }), () => this.#edited());
     draft.on("change", () => this.#tried());
+    words.on("change", () => { // a missing zone may exist now
+      if (this.#error.hidden) return;
+      draft.forgetError();
+      this.#edited();
+    });
     setInterval(() => this.#foretell(), 500);
     this.#form.addEventListener("submit", (e) => { e.preventDefault(); this.#submit(); });
+    byId("subscribe").addEventListener("click", (e) => { if (e.detail > 1) e.preventDefault(); }); // a double click counts once
     this.#form.addEventListener("input", () => this.#edited());
     this.#box.addEventListener("scroll", () => { this.#marks.scrollTop = this.#box.scrollTop; });
     this.#box.addEventListener("keydown", (e) => {
@@ -134,19 +141,27 @@ export class Composer {
     }
   }
 
-  /** Shows an error: below the box what is wrong, in the box where; the caret goes there unless somebody types. */
+  /** Shows an error: below its field what is wrong, in the field where; the caret goes there unless somebody types. */
   #show(error, go = true) {
-    this.#box.setAttribute("aria-invalid", "true");
-    const place = error.position;
-    const lines = this.#box.value.split("\n").length;
-    const where = place ? text.composer.where(place, lines > 1) : "";
-    this.#error.replaceChildren(...(where ? [h("span", { class: "where" }, where)] : []), error.message);
-    this.#error.hidden = false;
-    if (error.field && error.field !== "condition") {
-      byId("options").open = true;
-      byId(`opt-${error.field}`).setAttribute("aria-invalid", "true");
-      if (go) byId(`opt-${error.field}`).focus();
-    } else if (place) this.#mark(place, go);
+    const { field, position: place } = this.#fields.locate(error);
+    const input = field ? byId(`opt-${field}`) : this.#box;
+    this.#clearError();
+    input.setAttribute("aria-invalid", "true");
+    const where = place ? text.composer.where(place, input.value.includes("\n")) : "";
+    const message = field ? this.#optionsError : this.#error;
+    message.replaceChildren(...(where ? [h("span", { class: "where" }, where)] : []), error.message);
+    message.hidden = false;
+    if (field) this.#markOption(input, place, go);
+    else if (place) this.#mark(place, go);
+  }
+
+  #markOption(input, place, go) {
+    byId("options").open = true;
+    if (!go) return;
+    input.focus();
+    if (!place) return;
+    const from = offsetOf(input.value, place);
+    input.setSelectionRange(from, wordEnd(input.value, from));
   }
 
   #mark(place, go) {
@@ -162,8 +177,10 @@ export class Composer {
   }
 
   #clearError() {
-    this.#error.hidden = true;
-    this.#error.textContent = "";
+    for (const message of [this.#error, this.#optionsError]) {
+      message.hidden = true;
+      message.textContent = "";
+    }
     this.#marks.textContent = "";
     for (const field of this.#form.querySelectorAll("[aria-invalid]")) field.removeAttribute("aria-invalid");
   }

@@ -8,11 +8,13 @@ const width = 248;
 const [flat, twoRows, tall] = [62, 134, 168]; // heights: of a row of brokers, of two rows, of others
 const margin = 30; // above a broker for its robots, and below it for its clients
 const mostWithCounts = 8; // brokers; more leave no room, so only their tooltips and the list count their robots
+const longestLabel = 14; // characters above a broker
 const mostClients = 200;
 
 /** The Network section: a diagram of brokers and links, who hangs where, what roamed, and a demo's count. */
 export class Diagram {
   #network;
+  #robots;
   #tabClient;
   #section = byId("network");
   #layers = {};
@@ -25,9 +27,10 @@ export class Diagram {
   #open = null; // the broker whose facts are shown
   #places = new Map(); // broker → [x, y]
 
-  /** @param {{network: Network, tabClient: {id: string}}} parts */
-  constructor({ network, tabClient }) {
+  /** @param {{network: Network, robots: import("./robots.js").Robots, tabClient: {id: string}}} parts */
+  constructor({ network, robots, tabClient }) {
     this.#network = network;
+    this.#robots = robots;
     this.#tabClient = tabClient;
     for (const name of ["links", "routes", "dots", "nodes"]) byId("network-diagram").append((this.#layers[name] = svg("g", { class: `net-${name}` })));
     network.on("change", throttled(100, () => this.#arrange()));
@@ -112,8 +115,11 @@ export class Diagram {
       parts.item.setAttribute("class", `${b.error ? "gone" : ""} ${b.here ? "here" : ""}`);
       parts.item.dataset.colour = b.colour % 8;
       setText(parts.name, b.id.length > 5 ? `${b.id.slice(0, 4)}…` : b.id);
-      setText(parts.reads, b.error || this.#network.size > mostWithCounts ? "" : said.network.reads(b.robots));
-      setText(parts.title, said.network.broker(b));
+      const names = this.#robots.readBy(b.id);
+      const fitsNames = names.length > 0 && names.join(" ").length <= longestLabel;
+      const label = fitsNames ? names.join(" ") : said.network.reads(b.robots);
+      setText(parts.reads, b.error || this.#network.size > mostWithCounts ? "" : label);
+      setText(parts.title, said.network.broker(b, names));
     });
   }
 
@@ -235,6 +241,8 @@ export class Diagram {
     if (b) {
       const page = pageOf(b.url);
       if (page) facts.push([said.network.page, b.here ? said.fleet.here : h("a", { href: page }, page)]);
+      const names = this.#robots.readBy(b.id);
+      if (names.length) facts.push([said.network.robots, names.join(", ")]);
       if (b.registry) facts.push([said.network.registry, b.registry]);
       facts.push([said.network.links, b.links.join(", ") || said.network.noLinks]);
       for (const n of b.neighbours) if (!n.up && n.problem) facts.push([n.id, n.problem]);

@@ -51,7 +51,10 @@ export class Draft extends Emitter {
     this.#timer = setTimeout(() => this.#next(), pause);
   }
 
-  /** Has the page's own broker keep its last minute, or not any longer. */
+  /** Forgets the broker's refusal, so that the same draft is tried again. */
+  forgetError() { this.error = null; }
+
+  /** Has the broker keep its last minute, or not any longer. */
   keepPast(wanted) {
     const ask = () => api("lookback", { method: "POST" }).catch(() => {}); // then firings are counted from a draft's beginning
     clearInterval(this.#keeping);
@@ -124,7 +127,7 @@ export class Draft extends Emitter {
     this.error = null;
     if (spec) {
       if (this.#client.status.name === "closed") this.#client.connect();
-      const slim = { select: { ...spec.select, t: "time" } }; // not the whole reading
+      const slim = { select: { t: "time", ...spec.select } }; // not the whole reading
       try {
         for (const more of [{ id: "draft.state", trigger: "change", min_interval: 0, keep: "all" }, { id: "draft.fired", keep: "latest" }]) {
           this.#live.push(await this.#client.subscribe({ ...spec, ...slim, ...more }));

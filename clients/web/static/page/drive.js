@@ -7,6 +7,8 @@ import { text } from "./text.js";
 
 const period = 200; // ms between commands while a key, a button or the stick is held
 const lasts = 1; // s that a velocity holds: a page that is gone drives nothing
+const ttl = 1; // s
+const stop = { name: "stop", args: [] }; // without a ttl: a late stop must still arrive
 
 const moves = {
   forward: { drive: 1 },
@@ -15,13 +17,18 @@ const moves = {
   right: { turn: -1 },
 };
 
-/** Velocity commands for the selected robot: sent while a button or key is held, zero when all are let go. Event: stopped (a robot). */
+/** Velocity commands for the selected robot: sent while a button or key is held, zero when all are let go. Events: started, stopped (a robot). */
 export class Drive extends Emitter {
   #client;
   #robots;
+  #map;
+  #joystick = new Stick(byId("drive-stick"), (at) => this.#pushed(at));
+  #answer = byId("drive-answer");
+  #obstacles = 0; // known causes of a refusal, at the last look
   #panel = byId("drive");
   #pad = byId("drive-pad");
   #held = new Set(); // of moves
+  #entered = null; // the move that Enter holds
   #stick = null; // {drive, turn} from -1 to 1, while it is held
   #timer = 0;
   #forbidden = false;
@@ -29,28 +36,32 @@ export class Drive extends Emitter {
   #refresh;
   #reducedBy = []; // rules that the latest reply named
 
-  /** @param {{client: object, robots: object, words: object, refresh: function}} parts refresh asks for the list of robots */
-  constructor({ client, robots, words, refresh }) {
+  /** @param {{client: object, robots: object, map: object, words: object, refresh: function}} parts refresh asks for the list of robots */
+  constructor({ client, robots, map, words, refresh }) {
     super();
     this.#words = words;
     this.#refresh = refresh;
     words.on("change", () => this.#showLimits());
     this.#client = client;
     this.#robots = robots;
+    this.#map = map;
     robots.on("select", (name) => this.#select(name));
     robots.on("list", () => this.#equipped());
     client.on("status", () => { this.#forbidden = false; this.#allow(); });
+    client.on("status", () => this.#checkObstacles());
+    robots.on("list", () => this.#checkObstacles());
+    map.on("view", () => this.#checkObstacles());
     for (const name of Object.keys(moves)) {
       const button = byId(`drive-${name}`);
       button.addEventListener("pointerdown", (e) => { button.setPointerCapture(e.pointerId); this.#hold(name); });
       for (const end of ["pointerup", "pointercancel", "lostpointercapture"]) button.addEventListener(end, () => this.#let(name));
-      button.addEventListener("keydown", (e) => { if (e.key === "Enter" || e.key === " ") { e.preventDefault(); if (!e.repeat) this.#hold(name); } });
-      button.addEventListener("keyup", (e) => { if (e.key === "Enter" || e.key === " ") this.#let(name); });
+      button.addEventListener("keydown", (e) => { if (e.key === "Enter") this.#enter(name, e); });
+      button.addEventListener("keyup", (e) => { if (e.key === "Enter") this.#let(name); });
+      button.addEventListener("blur", () => { if (this.#entered === name) this.#let(name); }); // its keyup would go elsewhere
       button.addEventListener("contextmenu", (e) => e.preventDefault());
     }
     byId("drive-stop").addEventListener("click", () => this.#stop());
-    new Stick(byId("drive-stick"), (at) => this.#pushed(at));
-    for (const on of [true, false]) byId(`motors-${on ? "on" : "off"}`).addEventListener("click", () => this.#command("motor_power", [on ? "on" : "off"], text.drive.motors(on)));
+    for (const on of [true, false]) byId(`motors-${on ? "on" : "off"}`).addEventListener("click", () => this.#switchMotors(on));
     new DriveKeys(robots, {
       hold: (name) => this.#hold(name),
       letGo: (name) => this.#let(name),
@@ -71,8 +82,43 @@ export class Drive extends Emitter {
     this.#reducedBy = [];
     this.#equipped();
     setText(byId("drive-robot"), name ?? "");
-    setText(byId("drive-answer"), "");
+    this.#say("");
+    this.#checkObstacles();
     this.#allow();
+  }
+
+  /** Whether the map shows the selected robot's world. */
+  get #isShown() { return !this.#map.covered && this.#robots.get(this.#robots.selected)?.world === this.#map.view.world; }
+
+  /** Stops driving when the map leaves the robot's world, and removes a refusal when its cause ends. */
+  #checkObstacles() {
+    if (!this.#isShown) this.release();
+    const robot = this.#robots.get(this.#robots.selected);
+    const obstacles = [!this.#isShown, robot?.hold, robot?.away, this.#client.status.name !== "attached"].filter(Boolean).length;
+    if (obstacles < this.#obstacles && this.#showsRefusal) this.#say("");
+    this.#obstacles = obstacles;
+  }
+
+  /** Reports whether a control may start to drive. */
+  #mayDrive() {
+    if (this.#client.status.name !== "attached") this.#refuse(text.drive.detached);
+    else if (this.#forbidden) this.#refuse(text.drive.forbidden);
+    else if (!this.#isShown) this.#refuse(text.drive.otherWorld);
+    else return true;
+    return false;
+  }
+
+  get #showsRefusal() { return this.#answer.classList.contains("bad"); }
+
+  #say(message) {
+    this.#answer.classList.remove("bad");
+    setText(this.#answer, message);
+  }
+
+  #refuse(message) {
+    this.#answer.classList.add("bad");
+    setText(this.#answer, message);
+    if (!this.#panel.matches(":hover")) this.#answer.scrollIntoView({ block: "nearest" }); // the pad must not move under a pointer
   }
 
   /** Offers to drive what has wheels, as far as that is known. */
@@ -115,18 +161,27 @@ export class Drive extends Emitter {
   }
 
   #hold(name) {
-    if (byId("drive-stop").disabled) return;
+    if (!this.#mayDrive()) return;
     this.#held.add(name);
     byId(`drive-${name}`).classList.add("held");
     this.#go();
   }
 
+  /** @param {string} name of a button's move @param {KeyboardEvent} keydown */
+  #enter(name, keydown) {
+    keydown.preventDefault();
+    if (keydown.repeat) return;
+    this.#entered = name;
+    this.#hold(name);
+  }
+
   /** The stick was moved; null: let go. */
   #pushed(at) {
-    if (byId("drive-stop").disabled) return;
+    const isNewPush = this.#stick === null;
+    if (isNewPush && !this.#mayDrive()) return this.#joystick.reset();
     this.#stick = at;
-    if (at) this.#go();
-    else this.#rest();
+    if (!at) this.#rest();
+    else if (isNewPush) this.#go();
   }
 
   /** Sends now if nothing is being sent, and goes on. */
@@ -135,16 +190,17 @@ export class Drive extends Emitter {
       if (this.#held.size) this.#send();
       return;
     }
-    this.#send();
+    this.#send().then(() => this.emit("started"));
     this.#timer = setInterval(() => this.#send(), period);
   }
 
   #rest() {
-    if (this.#held.size || this.#stick) return this.#send();
-    this.#stop();
+    if (!this.#isDriving) this.#stop({ keepsRefusal: true });
+    else if (this.#timer) this.#send();
   }
 
   #let(name) {
+    if (this.#entered === name) this.#entered = null;
     if (!this.#held.delete(name)) return;
     byId(`drive-${name}`).classList.remove("held");
     this.#rest();
@@ -154,7 +210,7 @@ export class Drive extends Emitter {
 
   /** Lets go of all controls, which stops the robot if this tab drives it. */
   release() {
-    if (this.#isDriving) this.#stop();
+    if (this.#isDriving) this.#stop({ keepsRefusal: true });
   }
 
   #send() {
@@ -165,12 +221,21 @@ export class Drive extends Emitter {
     }
     const vx = drive * Number(byId("drive-speed").value);
     const vyaw = (turn * Number(byId("drive-turn").value) * Math.PI) / 180;
-    this.#command("velocity", [vx, 0, vyaw, lasts], text.drive.moves(vx, (vyaw * 180) / Math.PI));
+    return this.#command([{ name: "velocity", args: [vx, 0, vyaw, lasts], ttl }], text.drive.moves(vx, (vyaw * 180) / Math.PI));
   }
 
-  #stop() {
+  #stop(options) {
     this.#reset();
-    this.#command("stop", [], text.drive.stopped);
+    this.#command([stop], text.drive.stopped, options);
+  }
+
+  /** Switching off also stops the robot, because simulators acknowledge the request and ignore it. */
+  #switchMotors(on) {
+    const robot = this.#robots.get(this.#robots.selected);
+    const isSimulated = robot.simulated || robot.devices.some((d) => d.interface === "position2d" && d.driver === "stage");
+    const power = { name: "motor_power", args: [on ? "on" : "off"], ttl };
+    if (!on) this.#reset();
+    this.#command(on ? [power] : [stop, power], isSimulated ? text.drive.motorsIgnored(on) : text.drive.motors(on));
   }
 
   /** Forgets the held controls, so that no velocity follows a stop. */
@@ -178,33 +243,32 @@ export class Drive extends Emitter {
     for (const name of this.#held) byId(`drive-${name}`).classList.remove("held");
     this.#held.clear();
     this.#stick = null;
+    this.#joystick.reset();
     clearInterval(this.#timer);
     this.#timer = 0;
   }
 
-  async #command(name, args, done) {
+  /** Sends commands at once, and says done when all have succeeded. With keepsRefusal, done does not replace a refusal. */
+  async #command(commands, done, { keepsRefusal = false } = {}) {
     const robot = byId("drive-robot").textContent;
     if (!robot) return;
-    const answer = byId("drive-answer");
     try {
       if (this.#client.status.name !== "attached") throw new Error(text.drive.detached); // what waits for one would come late
-      const result = await this.#client.command({ robot, name, args, ttl: name === "stop" ? undefined : 1 }); // a late stop must still arrive
-      if (robot === this.#robots.selected) this.#reduced(result?.limited_by ?? []);
-      if (name === "stop") this.emit("stopped", robot);
-      answer.classList.remove("bad");
-      setText(answer, result?.limited_by ? text.drive.reduced(done, result.limited_by) : done);
+      const [result] = await Promise.all(commands.map((command) => this.#client.command({ robot, ...command })));
+      if (commands.includes(stop)) this.emit("stopped", robot);
+      if (robot !== this.#robots.selected) return;
+      this.#reduced(result?.limited_by ?? []);
+      if (keepsRefusal && this.#showsRefusal) return;
+      this.#say(result?.limited_by ? text.drive.reduced(done, result.limited_by) : done);
     } catch (error) {
       if (error.code === "unavailable" && /a later command of the same client/.test(error.message)) return; // the later command has its own reply
+      if (robot !== this.#robots.selected) return this.#refuse(text.drive.earlierRobot(robot, error.message));
       this.#reduced([]);
-      answer.classList.add("bad");
-      setText(answer, error.code === "forbidden" ? text.drive.forbidden : error.message);
+      this.#refuse(error.code === "forbidden" ? text.drive.forbidden : error.message);
       this.#forbidden ||= error.code === "forbidden";
       this.#allow();
-      if (this.#forbidden) this.#held.clear();
       if (error.code === "conflict") this.#refresh(); // the list names the holder
-      this.#stick = null;
-      clearInterval(this.#timer);
-      this.#timer = 0;
+      this.release(); // the held controls drive again only after a new press
     }
   }
 }

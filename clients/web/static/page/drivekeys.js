@@ -15,6 +15,7 @@ export class DriveKeys {
   #pad = byId("drive-pad");
   #map = byId("map");
   #pickedOnMap = false; // the map has the focus only because a robot was clicked there
+  #spaceStops = false; // the latest press was a stop, so its repeats must not press a button
 
   /** @param {import("./robots.js").Robots} robots @param {Controls} controls */
   constructor(robots, controls) {
@@ -42,10 +43,12 @@ export class DriveKeys {
 
   /** @param {KeyboardEvent} event @param {Element} target */
   #spaceDown(event, target) {
-    const isDriving = this.#controls.isDriving();
-    const pressesButton = target.matches("button,summary") && !target.matches(".robot[aria-pressed=true],[role=tab]");
-    if (!isDriving && (pressesButton || !this.#drivesFrom(target))) return;
-    if (!event.repeat) this.#controls.stop();
+    if (!event.repeat) {
+      const pressesButton = target.matches("button,summary") && !target.matches(".robot[aria-pressed=true],[role=tab],#drive-pad *");
+      this.#spaceStops = this.#controls.isDriving() || (!pressesButton && this.#drivesFrom(target));
+      if (this.#spaceStops) this.#controls.stop();
+    }
+    if (!this.#spaceStops) return;
     if (target.matches("#hold-all,#robot-hold")) return;
     event.preventDefault();
     event.stopPropagation();

@@ -5,6 +5,7 @@
 
 const token = /\/\/.*|\/\*[^]*?\*\/|"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|[\d.][\d._]*(?:[eE][+-]?\d+)?|[\p{L}_][\p{L}\p{N}_.]*|[<>=!]=|&&|\|\||\S/gu;
 const comparing = /^(?:[<>]=?|[=!]=)$/;
+const joining = /^(?:&&|\|\||and|or)$/;
 const separating = /^(?:&&|\|\||and|or|[,;?:=])$/;
 
 /** @param {string} source @returns {Token[]} without comments; a bracket has the depth of its surroundings */
@@ -31,6 +32,17 @@ function constant(tokens) {
 
 /** @param {string} source @param {Token[]} tokens */
 const slice = (source, tokens) => source.slice(tokens[0].from, tokens[tokens.length - 1].from + tokens[tokens.length - 1].text.length);
+
+/** Splits tokens at the separators outside brackets. @param {Token[]} tokens @param {RegExp} separator */
+function split(tokens, separator) {
+  /** @type {Token[][]} */
+  const parts = [[]];
+  for (const t of tokens) {
+    if (t.depth === tokens[0].depth && separator.test(t.text)) parts.push([]);
+    else parts[parts.length - 1].push(t);
+  }
+  return parts;
+}
 
 /** @param {string} source @returns {Token[][][]} the two sides of each comparison, outermost first */
 function operands(source) {
@@ -73,16 +85,6 @@ const likeAllArguments = /^(?:min|max|hypot)$/;
  * @returns {string} empty if unknown, as for a product, whose factor may convert units
  */
 export function unitOf(expression, fieldUnit) {
-  /** @param {Token[]} tokens @param {RegExp} separator */
-  const split = (tokens, separator) => {
-    /** @type {Token[][]} */
-    const parts = [[]];
-    for (const t of tokens) {
-      if (t.depth === tokens[0].depth && separator.test(t.text)) parts.push([]);
-      else parts[parts.length - 1].push(t);
-    }
-    return parts;
-  };
   /** @param {Token[][]} parts @returns {string} */
   const common = (parts) => {
     const units = new Set(parts.filter((p) => p.length && Number.isNaN(constant(p))).map(unit));
@@ -106,7 +108,7 @@ export function unitOf(expression, fieldUnit) {
 /** Reports whether an expression is a comparison, or joins conditions. @param {string} source */
 export function isCondition(source) {
   const outer = tokenize(source).filter((t) => t.depth === 0).map((t) => t.text);
-  return !outer.includes("?") && outer.some((t) => comparing.test(t) || /^(?:&&|\|\||and|or)$/.test(t));
+  return !outer.includes("?") && !outer.includes(";") && outer.some((t) => comparing.test(t) || joining.test(t));
 }
 
 /** @param {string} source @returns {string[]} the compared values, without constants, strings and the elements of lists */
@@ -117,6 +119,32 @@ export function compared(source) {
     .filter((side) => side.length && Number.isNaN(constant(side)) && !/^(?:true|false|nil)$/.test(compact(side)))
     .filter((side) => !side.some((t, i) => t.text === "#" || (t.text === "." && !/^[)\]]$/.test(side[i - 1]?.text ?? ""))) || /^(?:count|sum|len|max|min|mean)$/.test(side[0].text));
   return [...new Set(values.map((side) => slice(source, side)))];
+}
+
+/** @param {Token[]} tokens @returns {Token[][]} the terms that && and || join, also inside parentheses and negations */
+function joinedTerms(tokens) {
+  const inner = unwrap(tokens);
+  const isOneValue = split(inner, /^[?;]$/).length > 1;
+  if (isOneValue || !inner.length) return [inner];
+  const terms = split(inner, joining);
+  if (terms.length > 1) return terms.flatMap(joinedTerms);
+  const negated = /^(?:!|not)$/.test(inner[0].text) ? joinedTerms(inner.slice(1)) : [];
+  return negated.length > 1 ? negated : [inner];
+}
+
+/** @param {string} source a condition @returns {string[]} the values that its terms compare, and the terms that compare nothing */
+export function termValues(source) {
+  const terms = joinedTerms(tokenize(source)).filter((term) => term.length).map((term) => slice(source, term));
+  return [...new Set(terms.flatMap((term) => (operands(term).length ? compared(term) : [term])))];
+}
+
+/** Reports whether an expression has && or || at any depth. @param {string} source */
+export function hasSeveralTerms(source) { return tokenize(source).some((t) => joining.test(t.text)); }
+
+/** Reports whether parentheses enclose a whole expression. @param {string} source */
+export function isEnclosed(source) {
+  const tokens = tokenize(source);
+  return unwrap(tokens).length < tokens.length;
 }
 
 /**

@@ -46,6 +46,7 @@ export class Feed {
   #basesOnly = false;
   #groupCounts = { laser: 0, sonar: 0 }; // of the subscriptions to groups of scanners
   #slowed = false;
+  #isFrozen = false;
 
   /** @param {{inView: () => string[], changed: function}} parts inView names the robots that the map shows; changed is called for what came */
   constructor({ client, robots, layers, inView, changed, lag }) {
@@ -64,6 +65,31 @@ export class Feed {
 
   /** Whether too many robots are in view to show all their scans. */
   get crowded() { return Math.min(this.#near.size || Infinity, this.#robots.size) > crowd; }
+
+  /**
+   * Shows the readings of a paused recording instead of the broker's.
+   * @param {object[] | null} notifications each with the robot's `pose` at that reading; null ends that
+   */
+  freeze(notifications) {
+    this.#isFrozen = notifications !== null;
+    if (!notifications) return;
+    const longAgo = -Infinity; // so that only its timestamp makes a scan current
+    this.#robots.forEach((robot) => robot.forgetReadings());
+    for (const { robot: name, interface: interf, index, reading, time, trial, pose } of notifications) {
+      const robot = this.#robots.know(name);
+      const device = `${interf}:${index}`;
+      const isPosition = interf === "position2d" || interf === "position3d";
+      const showsScans = !this.crowded || name === this.#robots.selected;
+      if (isPosition && robot.standsOn(device)) {
+        robot.moved(reading, time, performance.now(), trial);
+        this.#robots.emit("pose", robot);
+      } else if (showsScans && Array.isArray(reading?.ranges)) {
+        const scans = reading.angle_min === undefined ? robot.sonars : robot.scans;
+        scans.set(device, { reading, time, at: longAgo, anchor: pose });
+      }
+    }
+    this.#changed();
+  }
 
   /** Brings the subscriptions to what is shown. */
   adjust() {
@@ -154,11 +180,22 @@ export class Feed {
     }
     live.applied = live.text;
     const spec = { id: `page.${live.name}`, keep: "latest", initial: true, trigger: kinds[kind].trigger, ...wanted };
-    return this.#client.subscribe(spec, { notify: (n) => this.#arrived(kind, n) });
+    return this.#client.subscribe(spec, { notify: (n) => this.#arrived(kind, n), changed: (s) => this.#markUnknownPoses(s.blind) });
+  }
+
+  /** A subscription to `pose` gets no reading while the pose is unknown. @param {readonly import("../callboard.js").BlindCause[]} causes */
+  #markUnknownPoses(causes) {
+    if (this.#isFrozen) return;
+    for (const name of causes.flatMap(({ cause, robots }) => (cause === "no_pose" ? robots : []))) {
+      const robot = this.#robots.know(name);
+      robot.isPoseUnknown = true;
+      this.#robots.emit("pose", robot);
+      this.#changed();
+    }
   }
 
   #arrived(kind, n) {
-    if (!n.reading) return;
+    if (!n.reading || this.#isFrozen) return;
     const robot = this.#robots.know(n.robot);
     const now = performance.now();
     timeAxis.observe(n, kind);
@@ -166,7 +203,7 @@ export class Feed {
     if (kind === "laser") robot.scanned(device, n.reading, n.time, now);
     else if (kind === "sonar") robot.sounded(device, n.reading, n.time, now);
     else if (robot.standsOn(device)) {
-      robot.moved(n.reading, n.time, now);
+      robot.moved(n.reading, n.time, now, n.trial);
       this.#robots.emit("pose", robot);
     }
     this.#changed();
@@ -205,6 +242,9 @@ function competingScanners(robots, kind) {
   }
   return robotsByDevice;
 }
+
+/** Reports whether conditions combine several of a robot's scanners. @param {import("./robots.js").Robot} robot */
+export function hasSeveralScanners(robot) { return competingScanners([robot], "laser").size > 0; }
 
 /**
  * Puts scanners into few groups, in each of which a robot has at most one.

@@ -1,7 +1,7 @@
 import { api } from "./api.js";
 import { Backlogs } from "./backlog.js";
 import { byId, setText } from "./dom.js";
-import { matchesPattern } from "./draftterms.js";
+import { coverCounter } from "./covercount.js";
 import { count, plural, rate, since, size } from "./format.js";
 import { Grid } from "./grid.js";
 import { summarise } from "./options.js";
@@ -10,25 +10,6 @@ import { Traffic } from "./traffic.js";
 
 const period = 1000; // ms between looks, while somebody looks
 const natural = new Intl.Collator("en", { numeric: true }).compare;
-
-/**
- * Returns a function that counts the robots that a subscription's patterns and token select.
- * Subscriptions with the same patterns share one count.
- * @param {string[]} names
- * @returns {(subscription: {robots?: string[], allowed?: string[]}) => number}
- */
-function coverCounter(names) {
-  /** @type {Map<string, number>} */
-  const counts = new Map();
-  /** @param {string[] | undefined} patterns @param {string} name */
-  const selects = (patterns, name) => !patterns?.length || patterns.some((pattern) => matchesPattern(pattern, name));
-  return ({ robots, allowed }) => {
-    const key = JSON.stringify([robots, allowed]);
-    const covered = counts.get(key) ?? names.filter((name) => selects(robots, name) && selects(allowed, name)).length;
-    counts.set(key, covered);
-    return covered;
-  };
-}
 
 /**
  * What the brokers do: everybody's subscriptions and how far behind each client
@@ -175,8 +156,9 @@ export class Fleet {
 
   #broker(b) {
     if (!b.source) return { key: b.id, kind: "failed", cells: [b.id, b.url, "", "", "", "", "", "", b.error || text.fleet.silent] };
-    const notes = [b.here ? text.fleet.here : "", b.registry === b.id ? text.fleet.registry : "", b.gave_way ? text.fleet.gaveWay(b.gave_way) : ""].filter(Boolean);
-    return { key: b.id, cells: [b.id, b.url, `${count(b.up)}/${count(b.robots)}`, `${count(b.attached)}/${count(b.clients)}`, count(b.subscriptions), count(b.waiting), count(b.lost), `${size(b.memory)}/${size(b.memory_limit)}`, notes.join(", ")] };
+    const names = this.#robots.readBy(b.id);
+    const notes = [b.here ? text.fleet.here : "", b.registry === b.id ? text.fleet.registry : "", b.gave_way ? text.fleet.gaveWay(b.gave_way) : "", names.length ? text.fleet.reads(names) : ""].filter(Boolean);
+    return { key: b.id, also: names.join(" "), cells: [b.id, b.url, `${count(b.up)}/${count(b.robots)}`, `${count(b.attached)}/${count(b.clients)}`, count(b.subscriptions), count(b.waiting), count(b.lost), `${size(b.memory)}/${size(b.memory_limit)}`, notes.join(", ")] };
   }
 
   /** What a broker says of its neighbours, and how each gets what others want too. */

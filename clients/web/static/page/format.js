@@ -20,13 +20,6 @@ export function rate(perSecond) {
   return (perSecond >= 10 ? fixed(perSecond, 0) : fixed(perSecond, 1)) + "/s";
 }
 
-/** A position in a recording: 1:05.3. @param {number} seconds @param {number} digits @returns {string} */
-export function minutes(seconds, digits = 1) {
-  const ms = Math.max(0, Math.round(seconds * 1000));
-  const rest = String(ms % 60_000).padStart(5, "0");
-  return `${Math.floor(ms / 60_000)}:${rest.slice(0, 2)}${digits ? `.${rest.slice(2, 2 + digits)}` : ""}`;
-}
-
 /** A time of the day; with its date if that is another day. */
 export function clock(ms) {
   const date = new Date(ms);

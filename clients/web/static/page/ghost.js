@@ -1,15 +1,17 @@
+import { Emitter } from "../emitter.js";
 import { byId, setText } from "./dom.js";
 import { text } from "./text.js";
 import { timeAxis } from "./timeaxis.js";
 
-/** A notification of the past on the map: the robot, and its scan, as they were, until somebody goes back to now. */
-export class Ghost {
+/** A notification of the past on the map: the robot, and its scan, as they were, until somebody goes back to now. Event: change. */
+export class Ghost extends Emitter {
   #map;
   #robots;
   #let = null; // called when it goes
   entry = null;
 
   constructor({ map, robots }) {
+    super();
     this.#map = map;
     this.#robots = robots;
     byId("ghost-end").addEventListener("click", () => this.show(null));
@@ -23,8 +25,9 @@ export class Ghost {
     if (entry && this.#robots.get(entry.robot)) this.#robots.select(entry.robot);
     this.#map.showGhost(entry && as(entry));
     byId("ghost").hidden = !entry;
-    if (entry) setText(byId("ghost-text"), text.past.shown(entry.robot, timeAxis.format(entry.at, 2), entry.pose !== null));
+    if (entry) setText(byId("ghost-text"), text.past.shown(entry.robot, timeAxis.label(entry), entry.pose !== null));
     if (before !== gone) before?.();
+    this.emit("change");
   }
 }
 

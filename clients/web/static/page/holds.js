@@ -24,7 +24,7 @@ import { text } from "./text.js";
 const natural = new Intl.Collator("en", { numeric: true }).compare;
 
 /** Returns one line for each message, with the robots that share it. @param {string} heading @param {string[][]} notes robot and message */
-function summarise(heading, notes) {
+export function summarise(heading, notes) {
   /** @type {Map<string, Set<string>>} */
   const groups = new Map();
   for (const [robot, message] of notes) {

@@ -1,3 +1,4 @@
+import { siteEvents, siteURL } from "./api.js";
 import { byId } from "./dom.js";
 
 /** Keys that work wherever nobody types: to the search, to the condition, to the tabs, and help on all keys. */
@@ -28,5 +29,7 @@ export class Keys {
     });
     byId("keys-open").addEventListener("click", () => dialog.showModal());
     byId("keys-close").addEventListener("click", () => dialog.close());
+    const manualPath = byId("manual").getAttribute("href");
+    siteEvents.on("change", () => { byId("manual").href = siteURL(manualPath); });
   }
 }

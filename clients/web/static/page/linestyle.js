@@ -45,3 +45,6 @@ export function colourOf(line, lines) {
 
 /** @param {string[]} units of the values that share a plot @returns {string} empty if they differ */
 export function commonUnit(units) { return new Set(units).size === 1 ? units[0] : ""; }
+
+/** Formats a number on the y axis. @param {number} v */
+export const axisLabel = (v) => (Math.abs(v) >= 1e9 ? v.toExponential(3) : String(Number(v.toPrecision(9)))).replace("-", "−");

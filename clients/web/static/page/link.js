@@ -8,16 +8,18 @@ export class Link {
   #client;
   #viewer;
   #robots;
+  #network;
   #lostAt = 0; // ms, when what is shown was last true
   #once = false; // it was attached before
   #cause = null; // {summary, advice}: why the last attempt failed, if known
   #home = null; // {id, url} of the broker that this page is from
 
-  /** @param {{client: object, viewer: object, robots: object}} parts viewer: the Client that the map lives on */
-  constructor({ client, viewer, robots }) {
+  /** @param {{client: object, viewer: object, robots: object, network: object}} parts viewer: the Client that the map lives on */
+  constructor({ client, viewer, robots, network }) {
     this.#client = client;
     this.#viewer = viewer;
     this.#robots = robots;
+    this.#network = network;
     client.on("status", (s) => this.#state(s));
     client.on("status", (s) => { if (s.name === "waiting") this.#diagnose(); });
     viewer.on("status", () => this.#state(client.status));
@@ -60,14 +62,14 @@ export class Link {
   #describe(s) {
     const left = Math.max(0, Math.ceil(((s.retryAt ?? 0) - Date.now()) / 1000));
     const gone = this.#cause?.summary ?? (this.#lostAt ? text.link.gone(clock(this.#lostAt)) : text.link.unreached);
-    const away = s.name === "attached" && this.#home.id !== s.broker;
+    const away = s.name === "attached" && this.#home.id !== s.broker && !this.#network.isReachable(this.#home.id);
     const texts = {
       closed: text.link.closed,
       connecting: this.#lostAt || this.#cause ? text.link.again(gone, 0) : text.link.connecting,
       attached: text.link.attached(s.broker, away ? this.#home.id : "", this.#blind),
       waiting: text.link.again(s.error?.code === "unauthorized" ? text.link.noToken(gone) : gone, left),
       "taken-over": text.link.takenOver,
-      refused: text.link.refused(s.error?.message ?? ""),
+      refused: s.error?.code === "unauthorized" ? text.link.badToken : text.link.refused(s.error?.message ?? ""),
     };
     setText(byId("connection-text"), texts[s.name] ?? s.name);
     const actions = text.link.actions;

@@ -440,7 +440,7 @@ export class WorldMap extends Emitter {
     const [c, camera, theme, ratio] = [this.#context, this.#camera, this.#theme, this.#ratio];
     const { time } = robot.poses.at(-1);
     const place = (reading) => {
-      if (!reading.anchor || time < reading.time) reading.anchor = robot.poseAt(reading.time);
+      if (!reading.anchor || time < reading.time) reading.anchor = robot.poseNear(reading.time);
       return reading.anchor;
     };
     if (senses.sonar) {

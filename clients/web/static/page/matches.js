@@ -4,7 +4,8 @@ const markedFor = 3000; // ms after a match: long enough to read the robot's nam
 const period = 200; // ms between updates
 
 /** @typedef {{colour: number, spec: {condition: string}, flood: object | null, unshown: number}} Watch */
-/** @typedef {{spec: object, markedUntil: Map<string, number>, counts: Map<string, number>}} Tally by robot name */
+/** @typedef {{markedUntil: Map<string, number>, counts: Map<string, number>}} Tally by robot name */
+/** @typedef {import("./recordedmatches.js").Earlier} Earlier */
 
 /** The robots that match the user's subscriptions now, and how often each has matched. Events: change, and update after each period. */
 export class Matches extends Emitter {
@@ -18,9 +19,10 @@ export class Matches extends Emitter {
   constructor(watches) {
     super();
     this.#watches = watches;
-    watches.on("notified", (/** @type {{notification: {robot: string}, matches: {watch: Watch, state?: boolean}[]}} */ event) => {
-      for (const { watch, state } of event.matches) this.#record(watch, event.notification.robot, state);
+    watches.on("notified", (/** @type {{notification: {robot: string}, matches: {watch: Watch, state?: boolean}[], recorded: {isPast: boolean} | null}} */ event) => {
+      for (const { watch, state } of event.matches) this.#record(watch, event.notification.robot, state, event.recorded?.isPast);
     });
+    watches.on("rewind", (/** @type {Record<string, Earlier>} */ earlier) => this.#rewind(earlier));
     watches.on("holds", (/** @type {{watch: Watch, robot: string, holds: boolean}} */ { watch, robot, holds }) => {
       this.#tallyOf(watch).markedUntil.set(robot, holds ? Infinity : 0);
     });
@@ -37,20 +39,30 @@ export class Matches extends Emitter {
     return sum;
   }
 
-  /** @param {Watch} watch @param {string} robot @param {boolean} [state] only with the trigger change */
-  #record(watch, robot, state) {
+  /** @param {Watch} watch @param {string} robot @param {boolean} [state] only with the trigger change @param {boolean} [isPast] */
+  #record(watch, robot, state, isPast) {
     const { counts, markedUntil } = this.#tallyOf(watch);
     if (state !== false) counts.set(robot, (counts.get(robot) ?? 0) + 1);
     if (watch.flood) return; // a sample has "holds" events
-    if (state === undefined) markedUntil.set(robot, performance.now() + markedFor);
+    if (state === undefined) markedUntil.set(robot, isPast ? 0 : performance.now() + markedFor);
     else markedUntil.set(robot, state ? Infinity : 0);
   }
 
-  /** An edited subscription starts a new tally. @param {Watch} watch */
+  /** Starts again with a recording's matches that are not delivered. @param {Record<string, Earlier>} earlier by subscription */
+  #rewind(earlier) {
+    this.#tallies = new WeakMap();
+    for (const [id, { marks, states }] of Object.entries(earlier)) {
+      const { counts, markedUntil } = this.#tallyOf(this.#watches.get(id));
+      for (const { robot, count } of marks) counts.set(robot, (counts.get(robot) ?? 0) + count);
+      for (const [robot, isTrue] of Object.entries(states)) if (isTrue) markedUntil.set(robot, Infinity);
+    }
+  }
+
+  /** @param {Watch} watch */
   #tallyOf(watch) {
     let tally = this.#tallies.get(watch);
-    if (tally?.spec !== watch.spec) {
-      tally = { spec: watch.spec, markedUntil: new Map(), counts: new Map() };
+    if (!tally) {
+      tally = { markedUntil: new Map(), counts: new Map() };
       this.#tallies.set(watch, tally);
     }
     return tally;

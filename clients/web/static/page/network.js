@@ -32,6 +32,7 @@ export class Network extends Emitter {
   }
   get size() { return this.#brokers.size; }
   broker(id) { return this.#brokers.get(id) ?? null; }
+  isReachable(id) { return this.broker(id)?.error === ""; }
   client(name) { return this.#clients.get(name) ?? null; }
 
   /** Takes what `list brokers` gives. */
@@ -48,6 +49,7 @@ export class Network extends Emitter {
     this.moving ||= all.some((o) => (o.neighbours ?? []).some((n) => n.cost > 0));
     for (const o of all) for (const s of o.sessions ?? []) this.#attached(o.id, s, now);
     for (const [name, c] of this.#clients) if (now - c.seen > forgotten) this.#clients.delete(name);
+    for (const c of this.#clients.values()) c.attached &&= this.isReachable(c.broker);
     this.emit("change");
   }
 
@@ -58,7 +60,8 @@ export class Network extends Emitter {
       c = { name: s.client, broker, attachment: 0, from: null, movedAt: -Infinity };
       this.#clients.set(s.client, c);
     }
-    if (s.attachment < c.attachment) return; // it has been there
+    const isEarlierStay = s.attachment < c.attachment && (!s.attached || c.attached); // a new session counts from 1 again
+    if (isEarlierStay) return;
     if (c.broker !== broker) {
       Object.assign(c, { from: c.broker, broker, movedAt: now });
       this.moves.unshift({ client: c.name, from: c.from, to: broker, at: now, took: null });

@@ -1,4 +1,5 @@
 import { byId, setText, throttled } from "./dom.js";
+import { hasSeveralScanners } from "./feed.js";
 import { count, rate } from "./format.js";
 import { text } from "./text.js";
 import { timeAxis } from "./timeaxis.js";
@@ -27,6 +28,7 @@ export class Notices {
   #slips = []; // in the list, newest first
   #filter = null; // a Watch
   #paused = false;
+  #isRewound = false; // the listed slips are of another position of a recording
   #pointed = false;
   #open = null; // a Slip
   #cost = 0; // ms that the last change of the list took
@@ -41,10 +43,12 @@ export class Notices {
     this.#words = words;
     this.#ghost = ghost;
     watches.on("notified", (n) => this.#notified(n));
+    watches.on("rewind", () => this.#rewind());
     watches.on("holds", ({ watch, robot, holds }) => {
       robots.know(robot).holds(watch.id, watch.colour, holds, performance.now());
       map.draw();
     });
+    watches.on("replaced", (watch) => this.#drop(watch));
     watches.on("sampling", (watch) => this.#add({ kind: "sampling", at: timeAxis.now, text: text.lag.sampling(watch.spec.condition), source: "" }));
     timeAxis.on("format", () => this.#slips.forEach((slip) => slip.stamp()));
     client.on("gap", (m) => this.#gap(m));
@@ -95,16 +99,50 @@ export class Notices {
     this.#empty();
   }
 
-  #notified({ notification, matches }) {
+  #notified({ notification, matches, recorded }) {
     const now = performance.now();
     const robot = this.#robots.know(notification.robot);
-    for (const { watch, state } of matches) if (state !== false && !watch.flood) robot.matched(watch.id, watch.colour, now);
-    for (const match of matches) this.#map.pairs.add(notification, match, now);
+    const current = recorded?.isPast ? [] : matches;
+    for (const { watch, state } of current) {
+      if (watch.flood) continue;
+      if (state === false) robot.matches.delete(watch.id);
+      else robot.matched(watch.id, watch.colour, now);
+    }
+    for (const match of current) this.#map.pairs.add(notification, match, now);
     this.#map.draw();
-    const pose = robot.poseAt(notification.time);
+    const pose = recorded ? recorded.pose : robot.poseAt(notification.time);
     const mount = robot.mounts.get(`${notification.interface}:${notification.index}`);
-    this.#add({ kind: "notification", at: timeAxis.at(notification), robot: notification.robot, time: notification.time, notification, matches, pose, mount });
+    this.#add({ kind: "notification", at: timeAxis.at(notification), robot: notification.robot, time: notification.time, notification, matches, pose, mount, hasSeveralScanners: hasSeveralScanners(robot) });
   }
+
+  /** Replaces the list as soon as nobody reads it. */
+  #rewind() {
+    this.#robots.forEach((robot) => robot.matches.clear());
+    this.#waiting = [];
+    this.#missed = 0;
+    this.#isRewound = true;
+    this.#flush();
+  }
+
+  /** Removes the matches of an edited subscription, which would pass for those of its successor. */
+  #drop(watch) {
+    const isAffected = (entry) => entry.matches?.some((m) => m.watch === watch);
+    const without = (entry) => {
+      if (!isAffected(entry)) return [entry];
+      const matches = entry.matches.filter((m) => m.watch !== watch);
+      return matches.length ? [{ ...entry, matches }] : [];
+    };
+    if (this.#ghost.entry && isAffected(this.#ghost.entry)) this.#ghost.show(null);
+    this.#waiting = this.#waiting.flatMap(without);
+    this.#slips = this.#slips.flatMap((slip) => (isAffected(slip.entry) ? without(slip.entry).map((entry) => this.#slipOf(entry)) : [slip]));
+    this.#list.replaceChildren(...this.#slips.map((slip) => slip.item));
+    this.#robots.forEach((robot) => robot.matches.delete(watch.id));
+    this.#map.draw();
+    this.#arrange();
+    this.#flush();
+  }
+
+  #slipOf(entry) { return new Slip(entry, this.#words, (slip) => this.#toggle(slip)); }
 
   /** A gap scrolls away with the list, so its count stands above. */
   #gap(m) {
@@ -156,14 +194,16 @@ export class Notices {
 
   #show() {
     this.#count();
-    if (!this.#waiting.length) return this.#more(0);
+    if (!this.#waiting.length && !this.#isRewound) return this.#more(0);
     if (this.#held) return this.#more(this.#waiting.length + this.#missed);
     this.#insert();
   }
 
   #insert() {
     const begun = performance.now();
-    const fresh = this.#waiting.map((entry) => new Slip(entry, this.#words, (slip) => this.#toggle(slip)));
+    if (this.#isRewound) for (const old of this.#slips.splice(0)) old.item.remove();
+    this.#isRewound = false;
+    const fresh = this.#waiting.map((entry) => this.#slipOf(entry));
     for (const slip of fresh) slip.item.hidden = !this.#passes(slip);
     this.#list.prepend(...fresh.map((s) => s.item));
     this.#slips = [...fresh, ...this.#slips];
@@ -172,7 +212,7 @@ export class Notices {
     this.#missed = 0;
     this.#more(0);
     this.#empty();
-    this.#speak(fresh.length);
+    if (fresh.length) this.#speak(fresh.length);
     this.#cost = performance.now() - begun;
   }
 
@@ -184,8 +224,9 @@ export class Notices {
 
   #more(n) {
     const button = byId("notices-more");
-    button.hidden = n === 0;
-    if (n) setText(button, text.notices.fresh(n));
+    const isOutdated = this.#isRewound && this.#slips.length > 0;
+    button.hidden = n === 0 && !isOutdated;
+    if (!button.hidden) setText(button, isOutdated ? text.notices.outdated : text.notices.fresh(n));
   }
 
   /** Lets in what waits. */

@@ -1,6 +1,8 @@
 import { byId } from "./dom.js";
 import { text } from "./text.js";
 
+const selectLine = /^(\s*([\p{L}_][\p{L}\p{N}_.-]*)\s*=(?!=)\s*)(\S.*)$/u; // what precedes the expression, the name, the expression
+
 /** A mistake in a field of the options, found before the broker sees it. */
 class FieldError extends Error {
   constructor(field, message) {
@@ -50,6 +52,17 @@ export class OptionFields {
     }
   }
 
+  /** The field that an error is about, and the position in that field, as far as they are known. */
+  locate(error) {
+    const lines = this.#of("select").value.split("\n");
+    for (const [i, line] of lines.entries()) {
+      const [, before, name] = selectLine.exec(line) ?? [];
+      if (!name || !error.message.startsWith(`select ${name}: `)) continue;
+      return { field: "select", position: error.position && { line: i + 1, column: [...before].length + error.position.column } };
+    }
+    return { field: error.field ?? /^`(robots|select)\b/.exec(error.message)?.[1], position: error.position };
+  }
+
   #seconds(name, label) {
     const field = this.#of(name);
     if (field.validity.badInput) throw new FieldError(name, text.options.noSeconds(label));
@@ -61,14 +74,14 @@ export class OptionFields {
   #select() {
     const lines = this.#of("select").value.split("\n").filter((l) => l.trim());
     if (!lines.length) return null;
-    const select = {};
+    const select = new Map();
     for (const line of lines) {
-      const m = /^\s*([\p{L}_][\p{L}\p{N}_.-]*)\s*=(?!=)\s*(\S.*)$/u.exec(line);
-      if (!m) throw new FieldError("select", text.options.noSelect(line.trim()));
-      if (m[1] in select) throw new FieldError("select", text.options.twice(m[1]));
-      select[m[1]] = m[2].trim();
+      const [, , name, expression] = selectLine.exec(line) ?? [];
+      if (!name) throw new FieldError("select", text.options.noSelect(line.trim()));
+      if (select.has(name)) throw new FieldError("select", text.options.twice(name));
+      select.set(name, expression.trim());
     }
-    return select;
+    return Object.fromEntries(select);
   }
 }
 

@@ -1,4 +1,5 @@
 import { Emitter } from "../emitter.js";
+import { blindCauses } from "./blind.js";
 import { byId, setText, throttled } from "./dom.js";
 import { text } from "./text.js";
 import { WorldTile } from "./worldtile.js";
@@ -11,6 +12,7 @@ const tileAspect = 1.25;
  * @typedef {object} Parts
  * @property {import("./robots.js").Robots} robots
  * @property {import("./watches.js").Watches} watches
+ * @property {import("./pauses.js").Pauses} pauses
  * @property {import("./matches.js").Matches} matches
  * @property {import("./map.js").WorldMap} map
  * @property {import("./marks.js").Marks} marks
@@ -117,13 +119,13 @@ export class Overview extends Emitter {
     const { matches } = this.#parts;
     const watches = this.#parts.watches.all;
     const sampled = watches.some((watch) => watch.flood || watch.unshown > 0);
-    const blindCauses = watches.flatMap((watch) => watch.subscription?.blind ?? watch.flood?.blind ?? []);
-    const blind = new Set(blindCauses.flatMap((cause) => cause.robots));
+    const causes = watches.flatMap((watch) => blindCauses(watch, this.#parts.pauses));
+    const blind = new Set(causes.flatMap((cause) => cause.robots));
     let troubled = 0;
-    for (const tile of this.#tiles.values()) {
+    for (const [world, tile] of this.#tiles) {
       const problems = text.overview.problems(countProblems(tile.robots, blind));
       if (problems) troubled++;
-      tile.describe(watches.length ? text.overview.matches(matches.count(tile.robots), sampled) : "", problems);
+      tile.describe(watches.length ? text.overview.matches(matches.count(tile.robots), sampled) : "", problems, this.#parts.pauses.worlds.has(world));
       tile.item.hidden = this.#onlyProblems.checked && !problems;
     }
     setText(byId("overview-count"), text.overview.count(this.#tiles.size, troubled));

@@ -1,9 +1,10 @@
 import { byId, h, setText } from "./dom.js";
+import { hasSeveralScanners } from "./feed.js";
 import { clock, degrees, fixed, rate } from "./format.js";
 import { polar } from "./polar.js";
 import { SensorValues } from "./sensorvalues.js";
 import { plot } from "./series.js";
-import { summary } from "./slip.js";
+import { dot, stateLabel, summary } from "./slip.js";
 import { text } from "./text.js";
 import { timeAxis } from "./timeaxis.js";
 import { withUnit } from "./units.js";
@@ -28,8 +29,8 @@ class DeviceView {
       h("table", {}, h("caption", { class: "unseen" }, name), this.table));
   }
 
-  describe(device, listed, now, { theme, words }, mount) {
-    const age = device?.reading ? (now - device.at) / 1000 : null;
+  /** @param {{now: number, age: number | null, plotEnd: number}} times now and plotEnd in ms, age in s */
+  describe(device, listed, { now, age, plotEnd }, { theme, words }, mount) {
     setText(this.rate, listed?.rate || listed?.period ? rate(listed.rate ?? 0) : "");
     setText(this.age, listed?.silent ? text.robot.silent : age === null ? text.robot.noReading : age > 2 ? text.robot.ago(age, device.meter.total === 1) : "");
     if (!device?.reading || !this.item.open) return;
@@ -39,7 +40,7 @@ class DeviceView {
       const row = this.#row(field, device);
       setText(row.text, withUnit(words, device.interface, field, v));
       const series = device.series.get(field);
-      if (series && row.canvas) this.#plot(row, series, timeAxis.now, theme, (v) => withUnit(words, device.interface, field, v), field);
+      if (series && row.canvas) this.#plot(row, series, plotEnd, theme, (v) => withUnit(words, device.interface, field, v), field);
     }
     if (this.#rows.has("pose") && !("pose" in device.reading)) setText(this.#rows.get("pose").text, text.robot.uncorrected);
     const scan = device.reading.angle_min !== undefined && Array.isArray(device.reading.ranges) && device.reading.ranges.length;
@@ -87,19 +88,21 @@ export class RobotPanel {
   #look; // {theme, words}
   #values;
   #past;
+  #pauses;
   #show;
   #shown = new Map(); // device → DeviceView
   #facts = "";
   #listed = ""; // key of the notifications in the list
 
-  /** @param {{robots: object, sensors: object, views: object, theme: object, words: object, past: object, watch: function, show: function}} parts watch(name): a condition for one robot; show(entry): a notification */
-  constructor({ robots, sensors, views, theme, words, past, watch, show }) {
+  /** @param {{robots: object, sensors: object, views: object, theme: object, words: object, past: object, pauses: object, watch: function, show: function}} parts watch(name): a condition for one robot; show(entry): a notification */
+  constructor({ robots, sensors, views, theme, words, past, pauses, watch, show }) {
     this.#robots = robots;
     this.#sensors = sensors;
     this.#views = views;
     this.#look = { theme, words };
     this.#values = new SensorValues(words);
     this.#past = past;
+    this.#pauses = pauses;
     this.#show = show;
     robots.on("select", () => this.#selected());
     robots.on("pick", (name) => { if (name !== null) views.show("robot"); });
@@ -126,7 +129,8 @@ export class RobotPanel {
   #describe() {
     const robot = this.#robots.get(this.#robots.selected);
     if (!robot || !this.#open || document.hidden) return;
-    this.#values.show(robot, [...this.#sensors.devices.values()]);
+    this.#sensors.setPaused(this.#pauses.covers(robot));
+    this.#values.show(robot, this.#sensors);
     this.#about(robot);
     this.#devices(robot);
     this.#notices(robot);
@@ -134,11 +138,15 @@ export class RobotPanel {
 
   #about(robot) {
     const p = robot.position;
-    setText(byId("robot-state"), [robot.away ? "away" : robot.state, p ? `${fixed(p.x, 1)}, ${fixed(p.y, 1)} m` : null, p ? degrees(p.yaw) : null].filter(Boolean).join(" · "));
+    const pose = p && `${fixed(p.x, 1)}, ${fixed(p.y, 1)} m · ${degrees(p.yaw)}`;
+    const pauseNote = this.#pauses.covers(robot) && text.robot.paused;
+    setText(byId("robot-state"), [robot.state, pauseNote, robot.isPoseUnknown ? text.robot.poseUnknown : pose].filter(Boolean).join(" · "));
     const names = text.robot.facts;
     const facts = [];
     if (robot.world) facts.push([names.world, robot.world]);
+    if (robot.isPoseUnknown && pose) facts.push([names.lastPose, pose]);
     if (robot.poseSource) facts.push([names.pose, robot.poseSource]);
+    if (robot.broker) facts.push([names.broker, robot.broker]);
     if (robot.source) facts.push([names.source, robot.source]);
     if (robot.since) facts.push([robot.away ? names.awaySince : names.since, clock(robot.since * 1000)]);
     if (robot.error) facts.push([names.because, robot.error]);
@@ -152,6 +160,7 @@ export class RobotPanel {
   /** A view for each device that the broker has listed or that has told something. */
   #devices(robot) {
     const now = performance.now();
+    const plotEnd = this.#pauses.covers(robot) ? this.#sensors.newestAxisTime : timeAxis.now;
     const listed = new Map(robot.devices.map((d) => [`${d.interface}:${d.index}`, d]));
     const names = new Set([...listed.keys(), ...this.#sensors.devices.keys()]);
     byId("sensors-empty").hidden = names.size > 0;
@@ -162,7 +171,9 @@ export class RobotPanel {
         this.#shown.set(name, view);
         byId("sensors").append(view.item);
       }
-      view.describe(this.#sensors.devices.get(name), listed.get(name), now, this.#look, robot.mounts.get(name));
+      const device = this.#sensors.devices.get(name);
+      const age = device ? this.#sensors.ageOf(device) : null;
+      view.describe(device, listed.get(name), { now, age, plotEnd }, this.#look, robot.mounts.get(name));
     }
     for (const [name, view] of this.#shown) {
       if (names.has(name)) continue;
@@ -173,14 +184,16 @@ export class RobotPanel {
 
   #notices(robot) {
     const entries = this.#past.of(robot.name, shownNotices);
-    const key = `${entries.length} ${entries[0]?.at} ${entries[0]?.notification.seq}`;
+    const key = `${entries.length} ${entries[0]?.at} ${entries[0]?.notification.seq} ${entries.flatMap((entry) => entry.matches).filter((match) => match.watch.removed).length}`;
     if (key === this.#listed) return;
     this.#listed = key;
     byId("robot-notices-empty").hidden = entries.length > 0;
     byId("robot-notices").replaceChildren(...entries.map((entry) => {
-      const { watch } = entry.matches[0];
+      const matches = entry.matches.filter((match) => !match.watch.removed);
+      const { watch } = matches[0];
+      const what = summary(entry.notification, watch.spec.condition, hasSeveralScanners(robot)) || watch.spec.condition;
       return h("li", { "data-colour": watch.colour }, h("button", { type: "button", onclick: () => this.#show(entry) },
-        h("span", { class: "dot" }), h("time", {}, timeAxis.format(entry.at, 2)), h("span", { class: "what" }, summary(entry.notification, watch.spec.condition) || watch.spec.condition)));
+        dot(matches[0]), h("time", {}, timeAxis.label(entry)), h("span", { class: "what" }, stateLabel(matches), what)));
     }));
   }
 }

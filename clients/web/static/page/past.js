@@ -19,11 +19,12 @@ export class Past extends Emitter {
 
   constructor({ watches, robots }) {
     super();
-    watches.on("notified", ({ notification, matches }) => {
-      const pose = robots.get(notification.robot)?.poseAt(notification.time) ?? null;
+    watches.on("notified", ({ notification, matches, recorded }) => {
+      const pose = recorded ? recorded.pose : robots.get(notification.robot)?.poseAt(notification.time) ?? null;
       this.#take({ at: timeAxis.at(notification), robot: notification.robot, time: notification.time, notification, matches, pose }, reach(robots.get(notification.robot), notification));
     });
     watches.on("holds", ({ watch, robot }) => this.#holding.delete(`${watch.id} ${robot}`));
+    watches.on("rewind", (earlier) => this.#rewind(watches, earlier));
     watches.on("list", () => this.#forget(watches));
   }
 
@@ -35,9 +36,12 @@ export class Past extends Emitter {
   /** The newest notifications of a robot, newest first. */
   of(robot, n) {
     const found = [];
-    for (let i = this.#entries.length - 1; i >= 0 && found.length < n; i--) if (this.#entries[i].robot === robot) found.push(this.#entries[i]);
+    for (let i = this.#entries.length - 1; i >= 0 && found.length < n; i--) if (this.#entries[i].robot === robot && this.#entries[i].matches.some((m) => !m.watch.removed)) found.push(this.#entries[i]);
     return found;
   }
+
+  /** The newest notification that passes a test, or null. */
+  find(test) { return this.#entries.findLast(test) ?? null; }
 
   /** The notification of a robot that came next to a time (ms), or null. */
   near(robot, at) {
@@ -56,8 +60,7 @@ export class Past extends Emitter {
     for (const { watch, state } of entry.matches) {
       if (state === false) continue;
       const key = `${watch.id} ${entry.robot}`;
-      let last = this.#newest.get(key);
-      if (last && timeAxis.seekable && entry.at < last.to - within) last = this.#rewind(last, entry.at);
+      const last = this.#newest.get(key);
       const held = this.#holding.has(key);
       if (watch.flood?.holding.has(entry.robot)) this.#holding.add(key);
       if (last && entry.at >= last.from - within && (held || entry.at - last.to < within)) {
@@ -76,17 +79,13 @@ export class Past extends Emitter {
     this.emit("change");
   }
 
-  /**
-   * Cuts a row off at a time from which a replay delivers it again, and returns its last mark.
-   * @param {{watch: object, robot: string}} row
-   * @param {number} at
-   */
-  #rewind({ watch, robot }, at) {
-    const inRow = (m) => m.watch === watch && m.robot === robot;
-    this.#marks = this.#marks.filter((m) => !inRow(m) || m.from < at);
-    const last = this.#marks.findLast(inRow);
-    if (last?.to > at) Object.assign(last, { to: at, count: Math.ceil((last.count * (at - last.from)) / (last.to - last.from)) });
-    return last;
+  /** Starts again with the marks of a recording's notifications that are not delivered. @param {object} watches @param {object} earlier see Watches.rewind */
+  #rewind(watches, earlier) {
+    const marksOf = (watch) => (earlier[watch.id]?.marks ?? []).map((m) => ({ ...m, from: m.from * 1000, to: m.to * 1000, watch, entry: -1 }));
+    this.#marks = watches.all.flatMap(marksOf).sort((a, b) => a.from - b.from).slice(-mostMarks);
+    this.#entries = [];
+    this.#newest.clear();
+    this.emit("change");
   }
 
   /** A subscription that has ended takes its marks with it. */

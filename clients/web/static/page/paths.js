@@ -4,16 +4,18 @@ import { otherRobot } from "./encounter.js";
 import { text } from "./text.js";
 import { colours } from "./theme.js";
 import { timeAxis } from "./timeaxis.js";
+import { rounding } from "./trials.js";
 
 /** @typedef {[time: number, x: number, y: number]} Point */
 
 const surroundings = 2.5; // m around the event of a clip that the map opens with
-const rounding = 0.0005; // s, of a playback position
 
 /** A recording's failure, and its robots' paths up to the playback position. Event: change. */
 export class Paths extends Emitter {
   /** @type {Map<string, Point[]>} */
   #paths = new Map();
+  /** @type {Map<string, number[]>} when each robot's trials start, in s */
+  #trialStarts = new Map();
   /** @type {string[]} the robots in the plots */
   plotted = [];
   /** @type {import("./encounter.js").Place[]} every robot's at the failure */
@@ -60,12 +62,13 @@ export class Paths extends Emitter {
       byId("failure").hidden = false;
       setText(byId("failure-text"), text.recorded.failure(failure));
       setText(byId("failure-when"), failure.message.includes(failure.when) ? "" : failure.when);
-      setText(byId("failure-seek"), text.recorded.seek(timeAxis.format(failure.cue * 1000)));
+      setText(byId("failure-seek"), text.recorded.seek(timeAxis.format(failure.cue * 1000, 3)));
       if (failure.robot && !this.#robots.selected && !location.hash.includes("robot=")) this.#robots.want(failure.robot);
     }
     try {
       const all = await this.#replay.ask("replay/paths", {});
       this.#paths = new Map(all.map((/** @type {{robot: string, points: Point[]}} */ p) => [p.robot, p.points]));
+      for (const { robot, trial_starts: starts } of all) this.#trialStarts.set(robot, starts ?? []);
       for (const { robot, at_failure: point } of all) if (point) this.#places.push({ robot, time: point[0], x: point[1], y: point[2] });
       this.#explain(map);
       map.trails = false;
@@ -113,7 +116,14 @@ export class Paths extends Emitter {
       c.globalAlpha = selected ? 1 : 0.6;
       c.lineWidth = (selected ? 2.5 : 1.5) / camera.scale;
       c.beginPath();
-      for (let i = 0; i < points.length && points[i][0] <= end; i++) c.lineTo(points[i][1], points[i][2]);
+      const starts = this.#trialStarts.get(robot) ?? [];
+      let begun = 0; // trials
+      for (const [time, x, y] of points) {
+        if (time > end) break;
+        if (time >= starts[begun]) c.moveTo(x, y);
+        else c.lineTo(x, y);
+        while (time >= starts[begun]) begun++;
+      }
       c.stroke();
     }
     c.globalAlpha = 1;

@@ -3,11 +3,12 @@ import { Completion, offersIn } from "./completion.js";
 import { offsetOf, wordEnd } from "./condition.js";
 import { downloadCSV } from "./csv.js";
 import { byId, h, setText, throttled } from "./dom.js";
-import { comparisons, splitValues, thresholds, unitOf } from "./expression.js";
+import { comparisons, hasSeveralTerms, isCondition, splitValues, termValues, thresholds, unitOf } from "./expression.js";
 import { exactly } from "./feed.js";
 import { value as formatValue } from "./format.js";
-import { colourOf, commonUnit, dashes, readsEvents } from "./linestyle.js";
+import { axisLabel, colourOf, commonUnit, dashes, readsEvents } from "./linestyle.js";
 import { byName, message, PlotFeed } from "./plotfeed.js";
+import { plotTable } from "./plottable.js";
 import { RecordedPlots } from "./recordedplots.js";
 import { Steps, TopicSteps } from "./steps.js";
 import { text } from "./text.js";
@@ -18,7 +19,14 @@ import { Trace } from "./trace.js";
 /** @typedef {{robot: string, devices: Map<string, number>, colour: number, valueIndex: number, trace: Trace}} Line devices maps an interface to its index; valueIndex is that of its feed */
 /** @typedef {{client: () => Client, robots: any, watches: any, words: any, theme: any, replay: any, paths: any}} Parts */
 
-const maxLines = 16; // of one value
+const maxLines = 32; // of one value, shown or not
+
+/** Returns how many items of a list are scrolled out of view. @param {HTMLElement} list */
+function countClipped(list) {
+  const { top, bottom } = list.getBoundingClientRect();
+  const middles = [...list.children].map((item) => item.getBoundingClientRect()).map((box) => box.top + box.height / 2);
+  return middles.filter((middle) => middle < top || middle > bottom).length;
+}
 
 /** The plot panel: its form, lines, legend and export. In a recording, RecordedPlots draws instead. Event: change (of `sources`). */
 export class Plot extends Emitter {
@@ -33,7 +41,9 @@ export class Plot extends Emitter {
   #pending = [];
   /** @type {import("./chart.js").Chart | null} */
   #chart = null;
-  /** @type {Line[]} */
+  /** @type {Line[]} of all subscribed robots */
+  #allLines = [];
+  /** @type {Line[]} those that are drawn */
   #lines = [];
   #incomplete = false;
   /** @type {Promise<RecordedPlots> | null} */
@@ -122,7 +132,9 @@ export class Plot extends Emitter {
     this.#source.value = source;
     this.#robots.value = robots;
     this.#report("");
-    const values = splitValues(source);
+    const listed = splitValues(source);
+    const terms = listed.length === 1 && isCondition(source) && hasSeveralTerms(source) ? termValues(source) : [];
+    const values = terms.length && !this.#recording ? terms : listed;
     if (values.length > dashes.length) return this.#report(text.plot.tooManyValues(dashes.length));
     if (this.#recording) return this.#addRecorded(source, robots);
     this.#cancelPending();
@@ -131,7 +143,7 @@ export class Plot extends Emitter {
     for (const feed of feeds) feed.on("problem", (/** @type {string} */ problem) => this.#report(problem));
     try {
       await this.#load();
-      await Promise.all(feeds.map((feed, i) => feed.start(values[i], robots.split(/[\s,]+/).filter(Boolean))));
+      await Promise.all(feeds.map((feed, i) => feed.start(values[i], robots.split(/[\s,]+/).filter(Boolean), values === listed ? listed[i] : source)));
       if (this.#pending === feeds) this.#use(feeds, { source, robots });
     } catch (error) {
       for (const feed of feeds) feed.close();
@@ -168,12 +180,13 @@ export class Plot extends Emitter {
     for (const feed of this.#feeds) feed.close();
     this.#feeds = feeds;
     this.#pending = [];
+    this.#allLines = [];
     this.#lines = [];
     this.#incomplete = false;
     this.query = query;
     feeds.forEach((feed, valueIndex) => {
       feed.on("value", (/** @type {{notification: Notification, value: unknown}} */ e) => this.#add(valueIndex, e.notification, e.value));
-      feed.on("robots", () => { this.#lines = this.#lines.filter((l) => l.valueIndex !== valueIndex || feed.plotted.has(l.robot)); });
+      feed.on("robots", () => this.#arrangeLines());
       feed.on("gap", () => { this.#incomplete = true; });
       feed.deliver();
     });
@@ -189,6 +202,7 @@ export class Plot extends Emitter {
     const source = this.#source.value || this.#parts.replay.view?.failure?.when || this.#conditions().findLast((c) => !c.includes("\n") && comparisons(c).length);
     if (source) this.show(source, this.#robots.value);
     this.#source.focus();
+    this.#source.select();
   }
 
   #close() {
@@ -230,7 +244,7 @@ export class Plot extends Emitter {
     const value = typeof received === "boolean" ? Number(received) : received;
     if (typeof value !== "number" && value !== null) this.#report(text.plot.notNumeric); // a published field can have any type
     const index = n.interface === "topic" ? 0 : n.index; // the topics of one expression share a line
-    const lines = this.#lines.filter((l) => l.valueIndex === valueIndex);
+    const lines = this.#allLines.filter((l) => l.valueIndex === valueIndex);
     let line = lines.find((l) => l.robot === n.robot && (l.devices.get(n.interface) ?? index) === index);
     if (!line) {
       if (lines.length === maxLines) {
@@ -238,12 +252,25 @@ export class Plot extends Emitter {
         return;
       }
       const trace = readsEvents(this.#feeds[valueIndex].expression, this.#parts.words.topics) ? new TopicSteps() : new Trace();
-      line = { robot: n.robot, devices: new Map(), colour: this.#freeColour(n.robot, valueIndex), valueIndex, trace };
-      this.#lines = [...this.#lines, line].sort((a, b) => byName(a.robot, b.robot) || a.valueIndex - b.valueIndex);
+      line = { robot: n.robot, devices: new Map(), colour: 0, valueIndex, trace };
+      this.#allLines.push(line);
+      this.#arrangeLines();
     }
     line.devices.set(n.interface, index);
-    line.trace.add({ at: timeAxis.at(n, "plot"), time: n.time ?? NaN, device: `${n.interface}:${n.index}`, value: typeof value === "number" ? value : NaN });
+    line.trace.add({ at: timeAxis.at(n, "plot"), time: n.time ?? NaN, device: `${n.interface}:${n.index}`, value: typeof value === "number" ? value : NaN, trial: n.trial });
     this.#draw();
+  }
+
+  /** Draws the lines of the robots that the feeds show. A line that stays keeps its colour. */
+  #arrangeLines() {
+    this.#allLines = this.#allLines.filter((l) => this.#feeds[l.valueIndex].subscribed.has(l.robot));
+    const shown = this.#allLines.filter((l) => this.#feeds[l.valueIndex].shown.includes(l.robot));
+    this.#lines = this.#lines.filter((l) => shown.includes(l));
+    for (const line of shown.filter((l) => !this.#lines.includes(l))) {
+      line.colour = this.#freeColour(line.robot, line.valueIndex);
+      this.#lines.push(line);
+    }
+    this.#lines.sort((a, b) => byName(a.robot, b.robot) || a.valueIndex - b.valueIndex);
   }
 
   /** Returns the first colour that neither another robot nor another line of this value has. @param {string} robot @param {number} valueIndex */
@@ -281,13 +308,23 @@ export class Plot extends Emitter {
 
   #content() {
     const expressions = this.#feeds.map((feed) => feed.expression);
-    const conditions = [this.query?.source ?? "", ...this.#conditions()];
+    const named = expressions.flatMap((expression) => this.#namedThresholds(expression));
     return {
       expression: expressions.join(", "),
       unit: commonUnit(expressions.map((e) => this.#unit(e))),
       lines: this.#lines,
-      thresholds: expressions.flatMap((e) => thresholds(e, conditions)),
+      thresholds: named.map(({ value }) => value),
+      thresholdLabels: named.map(({ label }) => label),
     };
+  }
+
+  /** Returns a value's thresholds, from the plot's own condition and from the subscriptions. @param {string} expression */
+  #namedThresholds(expression) {
+    const source = this.query?.source ?? "";
+    const own = thresholds(expression, [source]);
+    const unit = this.#unit(expression);
+    return thresholds(expression, [source, ...this.#conditions()]).map((value) => (
+      { value, label: text.plot.threshold(expression, axisLabel(value), unit, !own.includes(value)) }));
   }
 
   #paint() {
@@ -305,16 +342,15 @@ export class Plot extends Emitter {
     const at = timeAxis.cursor ?? timeAxis.range.to;
     const rows = this.#lines.map((l) => ({ name: this.#name(l), colour: colourOf(l, this.#lines), dash: l.valueIndex, value: formatValue(l.trace.valueAt(at)) }));
     byId("plot-legend").replaceChildren(...rows.map((r) => h("li", { "data-colour": r.colour, "data-dash": r.dash }, h("span", {}, r.name), " ", r.value)));
-    const plotted = new Set(this.#feeds.flatMap((feed) => [...feed.plotted.keys()]));
+    const plotted = new Set(this.#feeds.flatMap((feed) => feed.shown));
     const available = new Set(this.#feeds.flatMap((feed) => [...feed.available]));
     const time = timeAxis.format(at, 2);
-    setText(byId("plot-status"), text.plot.status(text.plot.quantity(this.#content()), time, plotted.size, available.size, this.#incomplete));
+    setText(byId("plot-status"), text.plot.status(text.plot.quantity(this.#content()), time, plotted.size, available.size, this.#incomplete, countClipped(byId("plot-legend"))));
     if (announce && document.activeElement === byId("plot-chart")) setText(byId("plot-said"), [time, ...rows.map((r) => `${r.name} ${r.value}`)].join(", "));
   }
 
   #export() {
-    const samples = this.#lines.flatMap(({ robot, valueIndex, trace }) => trace.samples.map((s) => ({ ...s, robot, valueIndex }))).sort((a, b) => a.at - b.at);
-    const rows = samples.map((s) => [s.time, s.robot, s.device, ...this.#feeds.map((_, i) => (i === s.valueIndex ? s.value : NaN))]);
+    const rows = plotTable(this.#allLines, this.#feeds.length);
     downloadCSV("callboard-plot.csv", [["time", "robot", "device", ...this.#feeds.map((feed) => this.#quantity(feed))], ...rows]);
   }
 }

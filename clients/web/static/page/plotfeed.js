@@ -1,15 +1,16 @@
 import { Emitter } from "../emitter.js";
 import { throttled } from "./dom.js";
-import { comparisons } from "./expression.js";
+import { comparisons, hasSeveralTerms, isEnclosed } from "./expression.js";
 import { text } from "./text.js";
 
 /** @import { Client, Notification, Subscription } from "../callboard.js" */
 
-const maxRobots = 8; // one per theme colour
+const maxShown = 8; // robots, one per theme colour
+const maxSubscribed = 16; // robots, including those that were shown before
 export const byName = new Intl.Collator("en", { numeric: true }).compare;
 
 /**
- * Has the broker evaluate one expression for up to eight robots, on a connection of its own.
+ * Has the broker evaluate one expression for the robots of a plot, on a connection of its own.
  * Events: value {notification, value}, robots, gap, problem (a message).
  */
 export class PlotFeed extends Emitter {
@@ -17,8 +18,10 @@ export class PlotFeed extends Emitter {
   #numeric = ""; // expression as a number
   /** @type {Set<string>} the robots that have sent the readings that the expression needs */
   available = new Set();
-  /** @type {Map<string, Promise<Subscription | void>>} by robot */
-  plotted = new Map();
+  /** @type {string[]} the robots that the plot draws */
+  shown = [];
+  /** @type {Map<string, Promise<Subscription | void>>} by robot, oldest first */
+  subscribed = new Map();
   #client;
   #selected;
   #closed = false;
@@ -35,20 +38,22 @@ export class PlotFeed extends Emitter {
   }
 
   /**
-   * @param {string} source a numeric expression or a condition. One that compares a number with a constant gives that number.
+   * @param {string} source a numeric expression or a condition. A single comparison with a constant gives the compared number, unless it is in parentheses.
    * @param {string[]} robots patterns
-   * @throws {Error} with the position in source, if it has one
+   * @param {string} typed the text of which source is a part
+   * @throws {Error} with the position in typed, if it has one
    */
-  async start(source, robots) {
+  async start(source, robots, typed) {
     // Checked unwrapped first, so that errors refer to the text as typed.
-    const check = await this.#client.subscribe({ condition: "false", select: { value: source }, robots });
+    const check = await this.#client.subscribe({ condition: "false", select: { value: typed }, robots });
     await check.unsubscribe();
     const choose = throttled(200, () => this.choose());
     const notify = (/** @type {Notification} */ n) => {
       this.available.add(n.robot);
       choose();
     };
-    const outside = comparisons(source).map((c) => c.expression).find((e) => !e.startsWith("#"));
+    const isPlottedWhole = hasSeveralTerms(source) || isEnclosed(source);
+    const outside = !isPlottedWhole && comparisons(source).map((c) => c.expression).find((e) => !e.startsWith("#"));
     const candidates = (outside ? [source, outside] : [source]).map((expression) => ({ expression, numeric: expression }));
     candidates.push({ expression: source, numeric: `(${source}\n) ? 1 : 0` });
     for (const { expression, numeric } of candidates) {
@@ -70,20 +75,25 @@ export class PlotFeed extends Emitter {
     this.choose();
   }
 
-  /** Subscribes to the selected robot and the first others by name. */
+  /** Shows the selected robot and the first others by name. A robot that loses its place stays subscribed, so that it returns with all its values. */
   choose() {
     if (this.#closed || !this.#delivering) return;
     const selected = this.#selected();
-    const wanted = [...this.available].sort((a, b) => Number(b === selected) - Number(a === selected) || byName(a, b)).slice(0, maxRobots);
-    for (const [robot, subscription] of this.plotted) {
+    const ranked = [...this.available].sort((a, b) => Number(b === selected) - Number(a === selected) || byName(a, b));
+    this.shown = ranked.slice(0, maxShown);
+    const displaced = ranked.slice(maxShown, maxShown + 1).filter((robot) => this.subscribed.has(robot)); // it returns first
+    const newestFirst = [...this.subscribed.keys()].reverse();
+    const wanted = [...new Set([...this.shown, ...displaced, ...newestFirst])].slice(0, maxSubscribed);
+    for (const [robot, subscription] of this.subscribed) {
       if (wanted.includes(robot)) continue;
-      this.plotted.delete(robot);
+      this.subscribed.delete(robot);
+      this.emit("gap");
       subscription.then((s) => s?.unsubscribe()).catch(this.#error);
     }
-    for (const robot of wanted.filter((name) => !this.plotted.has(name))) {
-      this.plotted.set(robot, this.#client.subscribe(this.#spec([robot.replace(/[?[\]\\]/g, "*")]), {
+    for (const robot of wanted.filter((name) => !this.subscribed.has(name))) {
+      this.subscribed.set(robot, this.#client.subscribe(this.#spec([robot.replace(/[?[\]\\]/g, "*")]), {
         notify: (notification, { values }) => {
-          if (notification.robot === robot && this.plotted.has(robot)) this.emit("value", { notification, value: values?.value });
+          if (notification.robot === robot && this.subscribed.has(robot)) this.emit("value", { notification, value: values?.value });
         },
         error: this.#error,
       }).catch(this.#error));
@@ -93,7 +103,7 @@ export class PlotFeed extends Emitter {
 
   close() {
     this.#closed = true;
-    this.plotted.clear();
+    this.subscribed.clear();
     this.#client.close();
   }
 

@@ -1,7 +1,7 @@
 import { Emitter } from "../emitter.js";
 import { downloadCSV } from "./csv.js";
 import { byId, h, icon, setText } from "./dom.js";
-import { compared, isCondition, splitValues, thresholds } from "./expression.js";
+import { compared, isCondition, splitValues, termValues, thresholds } from "./expression.js";
 import { value as formatValue } from "./format.js";
 import { colourOf, commonUnit, readsEvents } from "./linestyle.js";
 import { Steps, TopicSteps } from "./steps.js";
@@ -33,7 +33,7 @@ export class RecordedPlots extends Emitter {
   constructor(parts) {
     super();
     this.#parts = parts;
-    this.#axis = new RecordingAxis(parts.replay.view);
+    this.#axis = new RecordingAxis(parts.replay.view, parts.replay.trials);
     this.#axis.on("cursor", () => this.#legends());
     this.#axis.on("range", () => {
       this.#paint();
@@ -52,7 +52,7 @@ export class RecordedPlots extends Emitter {
   /** What to enter for the same rows: a single comparison keeps its threshold, and parentheses keep a condition whole. */
   get sources() {
     return this.#rows.map(({ source, expression, values }) => {
-      const keepsThreshold = isCondition(source) && compared(source).length === 1 && source !== expression;
+      const keepsThreshold = isCondition(source) && termValues(source).length === 1 && source !== expression;
       return values.length > 1 || keepsThreshold ? source : `(${expression})`;
     });
   }
@@ -99,8 +99,9 @@ export class RecordedPlots extends Emitter {
   }
 
   export() {
-    const rows = this.#rows.flatMap((r) => r.lines.flatMap((l) => l.trace.samples.map((s) => [s.time, l.robot, l.commanded ? text.recorded.commanded(l.expression) : l.expression, s.value])));
-    downloadCSV("callboard-plot.csv", [["time", "robot", "expression", "value"], ...rows]);
+    const hasTrials = this.#axis.boundaries.length > 0;
+    const rows = this.#rows.flatMap((r) => r.lines.flatMap((l) => l.trace.samples.map((s) => [s.time, l.robot, l.commanded ? text.recorded.commanded(l.expression) : l.expression, s.value, ...(hasTrials ? [s.trial ?? ""] : [])])));
+    downloadCSV("callboard-plot.csv", [["time", "robot", "expression", "value", ...(hasTrials ? ["trial"] : [])], ...rows]);
   }
 
   /** @param {string} expression @param {string} source */
@@ -166,7 +167,8 @@ export class RecordedPlots extends Emitter {
     const { replay, unit, conditions, paths } = this.#parts;
     const { failure } = replay.view;
     for (const line of lines) line.colour = paths.colour(line.robot) ?? 0;
-    const marks = () => [...(failure?.times ?? []).map((/** @type {number} */ t) => ({ at: t * 1000, colour: "danger" })), { at: replay.time * 1000, colour: "ink-2" }];
+    const boundaries = this.#axis.boundaries.map(({ at, trial }) => ({ at, colour: "ink-3", label: text.replay.trial(trial) }));
+    const marks = () => [...boundaries, ...(failure?.times ?? []).map((/** @type {number} */ t) => ({ at: t * 1000, colour: "danger" })), { at: replay.time * 1000, colour: "ink-2" }];
     const comparing = [source, failure?.when ?? "", ...conditions()];
     return { expression, unit: commonUnit(values.map(unit)), lines, marks, thresholds: values.flatMap((value) => thresholds(value, comparing)) };
   }
@@ -196,7 +198,7 @@ export class RecordedPlots extends Emitter {
 
 /** Returns the values that a condition compares, or else the expression itself. @param {string} source */
 function plottedValues(source) {
-  const values = isCondition(source) ? compared(source) : [];
+  const values = isCondition(source) ? termValues(source) : [];
   return values.length ? values : [source.trim().replace(/^\(([^]*)\)$/, (all, inner) => (balanced(inner) ? inner : all))];
 }
 
@@ -224,7 +226,7 @@ function newTopicSteps(earlier, isReduced) {
  * Stores the viewer's answers for the values of a row.
  * @param {Row} row @param {{problem?: {message: string}, failure?: string, lines: any[]}[]} plots @param {Parts} parts
  */
-function take(row, plots, { words, unit }) {
+function take(row, plots, { words, unit, replay: { trials } }) {
   row.lines = plots.flatMap(({ lines }, valueIndex) => lines.map(({ robot, before, points, reduced, commanded, missing }) => {
     const expression = row.values[valueIndex];
     const label = plots.length > 1 ? `${text.plot.quantity({ expression, unit: unit(expression) })}:` : "";
@@ -232,7 +234,7 @@ function take(row, plots, { words, unit }) {
     let trace = commanded ? new Steps() : new Trace();
     if (isEvents) trace = newTopicSteps(row.lines.find((l) => l.robot === robot && l.valueIndex === valueIndex)?.trace, reduced);
     const shown = isEvents && before ? [before, ...points] : points;
-    trace.samples = shown.map((/** @type {[number, number | null]} */ [time, value]) => ({ at: time * 1000, time, device: "", value: value ?? NaN }));
+    trace.samples = shown.map((/** @type {[number, number | null]} */ [time, value]) => ({ at: time * 1000, time: trials.timestamp(time, robot), trial: trials.at(time, robot).trial, device: "", value: value ?? NaN }));
     return { robot, colour: 0, valueIndex, expression, label, trace, reduced, commanded, missing };
   }));
   const problems = plots.flatMap(({ problem, failure }) => [problem?.message, failure]);

@@ -3,9 +3,12 @@ import { marksOf } from "./marks.js";
 import { Mount, compose } from "./mount.js";
 
 const history = 24; // poses kept, to place a scan where it was taken
+const reachBack = 0.15; // s before the oldest pose in which it still counts
+const reachAhead = 1; // s after the newest
 const trailLength = 240; // places kept
 const trailStep = 0.06; // m between them
 const jump = 2; // m; more between two readings, and in a second, is no motion
+const longestRecordedStep = 1; // s; fast playback has skipped the poses in a longer one
 const longestGlide = 3000; // ms
 const braking = 2000; // ms after a confirmed hold in which a robot may still move
 const standstill = { speed: 0.05, turn: 0.1 }; // m/s and rad/s that are noise
@@ -37,6 +40,7 @@ export class Robot {
   name;
   world = "";
   source = "";
+  broker = ""; // that reads it
   simulated = false; // commands reach a simulation that it is in
   colour = null; // "#rrggbb" that it has there; "": none; null: not asked for yet
   devices = [];
@@ -63,6 +67,8 @@ export class Robot {
   sonars = new Map(); // "sonar:0" → likewise
   matches = new Map(); // subscription id → {colour, at, begun}, ms; at is Infinity while the condition is known to hold
   drawn = { robot: this, pose: null, o: {} }; // as the map has painted it last
+  isRecorded = false; // it is then drawn only at the poses of its readings
+  #trial = 0; // of its latest position
   #mover = null; // the device whose position it is
   #equippedAt = null; // since, of the list that told its devices
   #shown = { x: 0, y: 0, yaw: 0 };
@@ -116,20 +122,24 @@ export class Robot {
   }
 
   /** A position reading has come, at now (ms). */
-  moved(reading, time, now) {
+  moved(reading, time, now, trial = this.#trial) {
     this.isPoseUnknown = reading.pose === null;
+    if (this.isPoseUnknown && this.position) this.position.stall = reading.stall;
     if (this.isPoseUnknown) return;
     const { x, y, yaw } = reading.pose ?? reading;
     if (![x, y, yaw].every(Number.isFinite)) return;
     const last = this.poses[this.poses.length - 1];
-    if (last?.time === time) return; // two subscriptions had it
-    const jumped = !last || time < last.time || Math.hypot(x - last.x, y - last.y) > jump * Math.max(1, time - last.time);
+    const wasReset = trial !== this.#trial;
+    this.#trial = trial;
+    if (last?.time === time && !wasReset) return; // two subscriptions had it
+    const hasSkipped = this.isRecorded && time - last?.time > longestRecordedStep;
+    const jumped = !last || wasReset || hasSkipped || time < last.time || Math.hypot(x - last.x, y - last.y) > jump * Math.max(1, time - last.time);
     if (jumped) {
       this.poses = [];
       this.trail.length = 0;
       for (const scan of [...this.scans.values(), ...this.sonars.values()]) if (Math.abs(scan.time - time) < 1) scan.anchor = null; // it arrived first
     }
-    Object.assign(this.#from, jumped ? { x, y, yaw } : this.pose(now));
+    Object.assign(this.#from, jumped || this.isRecorded ? { x, y, yaw } : this.pose(now));
     if (last) this.#period += Math.max(0.2, 1 / Math.max(1, this.poses.length)) * (Math.min(longestGlide, Math.max(20, now - this.#arrived)) - this.#period);
     this.#arrived = now;
     this.position = Object.assign(jumped ? {} : this.position, reading, { x, y, yaw, pose: undefined });
@@ -151,7 +161,7 @@ export class Robot {
   pose(now) {
     const end = this.poses[this.poses.length - 1];
     if (!end) return null;
-    const t = Math.min(1, (now - this.#arrived) / this.#period);
+    const t = Math.max(0, Math.min(1, (now - this.#arrived) / this.#period)); // a frame's time can precede the arrival
     return between(this.#from, end, t, this.#shown);
   }
 
@@ -162,8 +172,23 @@ export class Robot {
     return Math.abs(end.x - this.#from.x) + Math.abs(end.y - this.#from.y) + Math.abs(end.yaw - this.#from.yaw) > 1e-4;
   }
 
-  /** Where it was at a reading's time (s), as far as that is known. */
+  /** Forgets its pose and scans. */
+  forgetReadings() {
+    this.position = null;
+    this.isPoseUnknown = false;
+    this.poses = [];
+    this.scans.clear();
+    this.sonars.clear();
+  }
+
+  /** Where it was at a reading's time (s), or null if the kept poses do not reach that time. */
   poseAt(time) {
+    const isReached = time >= this.poses[0]?.time - reachBack && time <= this.poses.at(-1)?.time + reachAhead;
+    return isReached ? this.poseNear(time) : null;
+  }
+
+  /** The kept pose that is nearest to a time (s), to draw a current scan at. */
+  poseNear(time) {
     const poses = this.poses;
     const last = poses[poses.length - 1];
     if (!last) return null;
@@ -218,13 +243,14 @@ function between(a, b, t, into) {
 /**
  * All robots that the page knows, and which one is selected.
  * Events: list (came, went, state, devices), listed (the broker's list arrived), told (a `robot` message), pose (something moved), select,
- * pick (by somebody, on the map or in the list).
+ * pick (by somebody, on the map or in the list), moment (all have the readings of a recording's position).
  */
 export class Robots extends Emitter {
   #robots = new Map();
   selected = null; // a name
   listedAt = 0; // ms by performance.now, when the latest list was requested
   #wanted = null; // to be selected once it is known
+  #isRecorded = false;
 
   get all() { return [...this.#robots.values()]; }
   forEach(f) { this.#robots.forEach(f); }
@@ -234,12 +260,21 @@ export class Robots extends Emitter {
   /** Whether several polls have gone unanswered. */
   get stale() { return performance.now() - this.listedAt > 6 * this.pollPeriod; }
   get(name) { return this.#robots.get(name) ?? null; }
+  /** The sorted names of a broker's robots. */
+  readBy(broker) { return this.all.filter((r) => r.broker === broker).map((r) => r.name).sort(byName.compare); }
+
+  /** Marks all robots, also later ones, as those of a recording. */
+  followRecording() {
+    this.#isRecorded = true;
+    this.forEach((robot) => { robot.isRecorded = true; });
+  }
 
   /** The robot of that name, made if need be. */
   know(name) {
     let robot = this.#robots.get(name);
     if (!robot) {
       robot = new Robot(name);
+      robot.isRecorded = this.#isRecorded;
       this.#robots.set(name, robot);
       this.emit("list");
       if (name === this.#wanted) this.select(name);
@@ -258,6 +293,7 @@ export class Robots extends Emitter {
       const robot = this.know(o.robot);
       Object.assign(robot, { world: o.world ?? "", source: o.source ?? "", simulated: o.simulated === true, state: o.state || robot.state, since: o.since ?? robot.since, lost: o.lost ?? robot.lost, error: o.error ?? "" });
       Object.assign(robot, { base: o.base ?? "", poseSource: o.pose_source ?? "", driver: o.driver ?? null, rules: o.rules ?? [] });
+      robot.broker = o.broker ?? "";
       robot.hold = o.hold ?? null;
       robot.unreachable = o.unreachable === true;
       robot.stoppedAt = o.hold?.confirmed && !o.hold.taken ? Math.min(robot.stoppedAt, performance.now()) : Infinity;

@@ -4,12 +4,14 @@ import { WhyPoll } from "./whypoll.js";
 
 /** The sentence of `callboard why`, in the selected robot's panel. */
 export class RobotWhy {
-  /** @param {{robots: any, views: any}} parts */
-  constructor({ robots, views }) {
+  /** @param {{robots: any, views: any, drive: any}} parts */
+  constructor({ robots, views, drive }) {
     const question = () => (robots.selected !== null && byId("robot-why").offsetParent ? { robot: robots.selected } : null);
     const poll = new WhyPoll(question, show);
     robots.on("select", () => poll.update());
     views.on("show", () => poll.update());
+    drive.on("started", () => poll.refresh());
+    drive.on("stopped", () => poll.refresh());
   }
 }
 

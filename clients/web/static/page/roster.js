@@ -14,6 +14,7 @@ export class Roster {
   #robots;
   #views;
   #matches;
+  #pauses;
   #first = new Set(); // names that are listed before the others
   #list = byId("robots");
   #rows = new Map(); // name → parts, in the list's order
@@ -22,11 +23,13 @@ export class Roster {
   #most = many; // rows that are laid out: each costs whenever one changes
   #listed = []; // those, in order
 
-  /** @param {{robots: object, views: object, watches: object, matches: object}} parts */
-  constructor({ robots, views, watches, matches }) {
+  /** @param {{robots: object, views: object, watches: object, matches: object, pauses: object}} parts */
+  constructor({ robots, views, watches, matches, pauses }) {
     this.#robots = robots;
     this.#views = views;
     this.#matches = matches;
+    this.#pauses = pauses;
+    pauses.on("change", () => this.#update());
     const arrange = throttled(200, () => this.#arrange());
     robots.on("list", arrange);
     const arrangeCrowd = throttled(() => robots.size, () => this.#arrange());
@@ -39,6 +42,7 @@ export class Roster {
     for (const event of ["pointerleave", "focusout"]) this.#list.addEventListener(event, arrange);
     byId("robots-filter").addEventListener("input", () => this.#filter());
     robots.on("pose", throttled(400, () => this.#update()));
+    robots.on("moment", () => this.#update());
     robots.on("select", () => this.#select());
     document.addEventListener("scroll", throttled(50, () => this.#update()), { capture: true, passive: true });
     setInterval(() => this.#update(), 2000);
@@ -87,7 +91,7 @@ export class Roster {
     this.#listed = [];
     for (const row of this.#rows.values()) {
       const robot = this.#robots.get(row.name);
-      const all = () => [row.name, robot?.world, this.#matches.current.has(row.name) ? text.robot.matching : "", robot?.away ? text.robot.away : robot?.state, robot?.position?.stall ? text.robot.stalled : "", ...(robot?.marks ?? []).map((mark) => text.marks.names[mark])].join(" ").toLowerCase();
+      const all = () => [row.name, robot?.world, this.#matches.current.has(row.name) ? text.robot.matching : "", robot?.away ? text.robot.away : robot?.state, robot?.position?.stall ? text.robot.stalled : "", robot?.isPoseUnknown ? text.robot.poseUnknown : "", ...(robot?.marks ?? []).map((mark) => text.marks.names[mark])].join(" ").toLowerCase();
       const hidden = !words.every((w) => all().includes(w)) || ++shown > this.#most;
       if (row.item.hidden !== hidden) row.item.hidden = hidden;
       if (!hidden) this.#listed.push(row);
@@ -143,6 +147,8 @@ export class Roster {
     const robot = this.#robots.get(row.name);
     if (!robot) return; // until the list is arranged anew
     const p = robot.position;
+    const pauseNote = this.#pauses.worlds.has(robot.world) ? text.robot.paused : "";
+    row.pose.classList.toggle("unknown", robot.isPoseUnknown);
     const overflown = Date.now() - robot.overflowAt < overflowShown;
     row.item.dataset.state = robot.away ? "away" : overflown ? "overflow" : robot.state === "up" || robot.placed ? "up" : "unknown";
     row.item.dataset.mark = robot.marks[0] ?? "";
@@ -150,8 +156,8 @@ export class Roster {
     row.item.classList.toggle("matching", watch !== undefined);
     row.item.dataset.colour = watch?.colour ?? "";
     setText(row.match, watch ? text.robot.matches(watch.spec.condition) : "");
-    setText(row.pose, p ? `${fixed(p.x, 1)}, ${fixed(p.y, 1)} · ${degrees(p.yaw)}` : robot.devices.some((d) => d.interface === "custom") ? text.robot.custom : text.robot.noPosition);
-    setText(row.note, robot.away ? text.robot.away : overflown ? text.robot.overflow(robot.lost) : text.robot.note(robot));
+    setText(row.pose, robot.isPoseUnknown ? text.robot.poseUnknown : p ? `${fixed(p.x, 1)}, ${fixed(p.y, 1)} · ${degrees(p.yaw)}` : robot.devices.some((d) => d.interface === "custom") ? text.robot.custom : text.robot.noPosition);
+    setText(row.note, robot.away ? text.robot.away : overflown ? text.robot.overflow(robot.lost) : text.robot.note(robot) || pauseNote);
   }
 
   #select() {

@@ -1,13 +1,15 @@
 import { byId, h, setText } from "./dom.js";
 import { fixed, value } from "./format.js";
 import { polar } from "./polar.js";
+import { sectorNames } from "./sectors.js";
 import { text } from "./text.js";
 
 const staleAfter = 2; // s
 /** The names that conditions use most come first. */
 const leading = ["laser.min", "laser.front", "sonar.min", "bumper.any", "power.percent", "position.speed", "position.stall", "pose.x", "pose.y", "pose.yaw", "laser.left", "laser.right", "position.vyaw"];
 
-/** @typedef {{name: string, interface: string, reading: Record<string, any>, at: number}} Device */
+/** @typedef {{name: string, interface: string, reading: Record<string, any>}} Device */
+/** @typedef {{devices: Map<string, Device>, sectors: import("./sectors.js").Sectors, ageOf(device: any): number}} Sensors */
 /** @typedef {{name: string, interfaces: string[], fields: {name: string, unit?: string}[]}} Kind */
 /** @typedef {{name: string, value: string, note: string}} Row */
 
@@ -21,11 +23,14 @@ export class SensorValues {
   /** @param {{kinds: Kind[]}} words */
   constructor(words) { this.#words = words; }
 
-  /** @param {import("./robots.js").Robot} robot @param {Device[]} devices those with a reading */
-  show(robot, devices) {
+  /** @param {import("./robots.js").Robot} robot @param {Sensors} sensors */
+  show(robot, sensors) {
+    const devices = [...sensors.devices.values()];
+    const scanners = devices.filter((device) => this.#kindOf(device)?.name === "laser");
+    sensors.sectors.watch(scanners.length > 1 ? robot.name : null);
     const sorted = devices.toSorted((a, b) => a.name.localeCompare(b.name));
     const rank = (/** @type {Row} */ { name }) => (leading.includes(name) ? leading.indexOf(name) : leading.length);
-    const rows = sorted.flatMap((device) => this.#rowsOf(device, devices, robot.base));
+    const rows = sorted.flatMap((device) => this.#rowsOf(device, sensors, robot.base));
     this.#showRows(rows.sort((a, b) => rank(a) - rank(b)));
     const scanner = sorted.find((device) => this.#kindOf(device)?.name === "laser" && device.reading.ranges?.length);
     if (scanner?.reading === this.#drawnScan) return;
@@ -42,14 +47,15 @@ export class SensorValues {
   /** @param {string} name */
   #kindNamed(name) { return this.#words.kinds.find((kind) => kind.name === name); }
 
-  /** @param {Device} device @param {Device[]} devices @param {string} base the device that has the robot's pose @returns {Row[]} */
-  #rowsOf(device, devices, base) {
+  /** @param {Device} device @param {Sensors} sensors @param {string} base the device that has the robot's pose @returns {Row[]} */
+  #rowsOf(device, sensors, base) {
     const { reading } = device;
     const kind = this.#kindOf(device);
-    const ambiguous = devices.some((other) => other !== device && this.#kindOf(other) === kind);
-    const age = (performance.now() - device.at) / 1000;
+    const ambiguous = [...sensors.devices.values()].some((other) => other !== device && this.#kindOf(other) === kind);
+    const age = sensors.ageOf(device);
     const note = [ambiguous && device.name, age > staleAfter && text.robot.ago(age, false)].filter(Boolean).join(", ");
-    const rows = scalarRows(kind, reading, note);
+    const isCombined = ambiguous && kind?.name === "laser";
+    const rows = scalarRows(kind, isCombined ? { ...withoutSectors(reading), ...sensors.sectors.of(device.name) } : reading, note);
     const hasPose = device.name === base && reading.pose !== null;
     if (hasPose) rows.push(...scalarRows(this.#kindNamed("pose"), reading.pose ?? reading, note));
     return rows;
@@ -69,6 +75,9 @@ export class SensorValues {
     byId("values-empty").hidden = rows.length > 0;
   }
 }
+
+/** @param {Record<string, any>} reading */
+function withoutSectors(reading) { return Object.fromEntries(Object.entries(reading).filter(([name]) => !sectorNames.includes(name))); }
 
 /** @param {Kind | undefined} kind @param {Record<string, any>} reading @param {string} note @returns {Row[]} */
 function scalarRows(kind, reading, note) {

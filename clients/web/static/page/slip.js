@@ -22,7 +22,7 @@ export class Slip {
   }
 
   /** Writes the time. An event that precedes the first reading has none. */
-  stamp() { this.#time.textContent = this.entry.at || this.entry.notification ? timeAxis.format(this.entry.at, 2) : ""; }
+  stamp() { this.#time.textContent = this.entry.at || this.entry.notification ? timeAxis.label(this.entry) : ""; }
 
   #event() {
     const { kind, text } = this.entry;
@@ -38,16 +38,15 @@ export class Slip {
 
   #notification(toggle) {
     const { notification: n, matches } = this.entry;
-    const what = matches[0].values ? values(matches[0].values) : summary(n, matches[0].watch.spec.condition);
-    const state = matches.find((m) => typeof m.state === "boolean");
+    const what = matches[0].values ? values(matches[0].values) : summary(n, matches[0].watch.spec.condition, this.entry.hasSeveralScanners);
     const device = n.interface === "topic" ? n.reading?.topic ?? n.interface : `${n.interface}:${n.index}`;
     this.text = `${n.robot} ${device} ${what}`;
     this.#button = h("button", { type: "button", class: "slip-head", "aria-expanded": "false", onclick: () => toggle(this) },
-      h("span", { class: "dots" }, ...matches.map(({ watch }) => h("span", { class: "dot", "data-colour": watch.colour, title: watch.spec.condition }))),
+      h("span", { class: "dots" }, ...matches.map(dot)),
       h("span", { class: "who" }, n.robot),
       h("span", { class: "device" }, device),
       this.#time,
-      h("span", { class: "what" }, state ? h("b", { class: `state is-${state.state}` }, state.state ? text.slip.true : state.blind ? text.slip.blind : text.slip.false) : null, what));
+      h("span", { class: "what" }, stateLabel(matches), what));
     this.item = h("li", { class: "slip", "data-colour": matches[0].watch.colour, "data-robot": n.robot, "data-seq": n.seq }, this.#button);
   }
 
@@ -65,16 +64,27 @@ export class Slip {
   }
 }
 
+/** A subscription's colour. The dot is hollow if the condition became false. */
+export function dot({ watch, state }) {
+  return h("span", { class: "dot", "data-colour": watch.colour, "data-state": state?.toString(), title: watch.spec.condition });
+}
+
+/** Says which way a condition has changed. A notification that is also a match does not say "became false". */
+export function stateLabel(matches) {
+  const change = matches.find((m) => m.state === true) ?? matches[0];
+  return typeof change.state === "boolean" ? h("b", { class: `state is-${change.state}` }, text.slip.change(change)) : null;
+}
+
 const sectorComparison = /^\s*laser\.(front|left|right)\s*[<>]=?\s*[\d.]+\s*$/;
 
-/** A notification's reading in a line. A scan shows its nearest range, unless the condition only compares one sector. */
-export function summary({ interface: interf, reading }, condition = "") {
+/** A notification's reading in a line. A scan shows its nearest range, unless the condition only compares one sector of a single scanner. */
+export function summary({ interface: interf, reading }, condition = "", hasSeveralScanners = false) {
   if (!reading) return "";
   if (interf === "topic") return reading.error ?? (reading.message ? values(Object.fromEntries(leaves(reading.message).filter(([name]) => !name.startsWith("header.")).slice(0, 4))) : reading.type);
   if (interf === "proximity") return text.slip.neighbour(reading.nearest);
   if (typeof reading.min === "number" && Array.isArray(reading.ranges)) {
     const sector = sectorComparison.exec(condition)?.[1];
-    if (sector && Number.isFinite(reading[sector])) return text.slip.sector(sector, reading[sector]);
+    if (sector && !hasSeveralScanners && Number.isFinite(reading[sector])) return text.slip.sector(sector, reading[sector]);
     return text.slip.nearest(reading);
   }
   if (interf !== "custom" && Number.isFinite(reading.x) && Number.isFinite(reading.y) && reading.speed !== undefined) {
@@ -97,8 +107,9 @@ function values(object) {
 
 function details({ notification: n, matches, mount }, words) {
   const rows = [];
-  for (const { watch, values: selected } of matches) {
-    rows.push(h("p", { class: "because" }, h("span", { class: "dot", "data-colour": watch.colour }), h("code", {}, watch.spec.condition)));
+  for (const match of matches) {
+    const { watch, values: selected } = match;
+    rows.push(h("p", { class: "because" }, dot(match), h("code", {}, watch.spec.condition), stateLabel([match])));
     if (selected) rows.push(table(selected, (_, v) => value(v)));
   }
   if (n.reading) {

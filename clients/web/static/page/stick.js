@@ -23,6 +23,12 @@ export class Stick {
     for (const end of ["pointerup", "pointercancel", "lostpointercapture"]) plate.addEventListener(end, (e) => this.#let(e));
   }
 
+  /** Returns to the middle, and ignores the pointer that holds it until it is pressed again. */
+  reset() {
+    this.#pointer = null;
+    this.#knob.style.transform = "";
+  }
+
   #move(e) {
     if (e.pointerId !== this.#pointer) return;
     const box = this.#plate.getBoundingClientRect();
@@ -38,8 +44,7 @@ export class Stick {
 
   #let(e) {
     if (e.pointerId !== this.#pointer) return;
-    this.#pointer = null;
-    this.#knob.style.transform = "";
+    this.reset();
     this.#moved(null);
   }
 }

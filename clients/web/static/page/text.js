@@ -1,29 +1,33 @@
 /** The words of the page that modules put together; what never changes is in index.html. */
-import { count, degrees, fixed, minutes, plural, since } from "./format.js";
+import { count, degrees, fixed, plural, since } from "./format.js";
 
 const column = (name) => ({ name, number: false });
 const number = (name) => ({ name, number: true });
 /** A rule's limit: "forward ≤ 0 m/s, turn ≤ 0.5 rad/s". */
 const bounds = (limit) => Object.entries(limit ?? {}).map(([key, v]) => `${key} ≤ ${typeof v === "number" ? Number(v.toPrecision(3)) : `(${v})`} ${key === "turn" ? "rad/s" : "m/s"}`).join(", ");
 const listLimits = (heading, rules) => rules.length > 0 && `${heading} ${rules.map((r) => `${r.name} (${r.cause ? `blind: ${r.cause}; ` : ""}${bounds(r.limit ?? r.computed)})`).join(", ")}`;
+/** Names the first few: "r0, r1 and 3 more". @param {string[]} names */
+const someOf = (names, most = 8) => `${names.slice(0, most).join(", ")}${names.length > most ? ` and ${count(names.length - most)} more` : ""}`;
 const fleetCommands = { hold: "Hold all", release: "End Hold all" };
 
 export const text = {
   plot: {
     notNumeric: "The expression must be a number, such as laser.min, or a condition.",
-    tooManyValues: (most) => `At most ${most} values can share a plot.`,
+    tooManyValues: (most) => `At most ${most} values can share a plot. To plot a whole condition, put it in parentheses.`,
     quantity: ({ expression, unit }) => (unit ? `${expression} (${unit})` : expression),
     chart: (content) => `Plot of ${text.plot.quantity(content)}${content.thresholds.map((t) => `, threshold ${t}`).join("")}`,
-    status: (quantity, time, shown, all, incomplete) => [
+    threshold: (expression, value, unit, isSubscribed) => [expression, value, unit, isSubscribed && "(subscription)"].filter(Boolean).join(" "),
+    status: (quantity, time, shown, all, incomplete, clipped) => [
       all ? `${quantity} at ${time}` : `Waiting for readings of ${quantity}`,
       shown < all && `${shown} of ${count(all)} robots; select or name others`,
       incomplete && "some values were dropped",
+      clipped > 0 && `scroll the legend for ${clipped} more`,
     ].filter(Boolean).join(" · "),
   },
   why: {
     also: (message) => `Also, ${message}.`,
     refused: (message) => `The broker refused to explain: ${message}`,
-    noAnswer: "No explanation: the broker that served the web UI did not answer.",
+    noAnswer: "No explanation: the broker did not answer.",
     value: (value) => String(value ?? "unknown"),
     terms: (robot, selected, covered) => `Terms for ${robot}${selected ? "" : "; select a robot to see another"}${covered ? "" : ", which the option Robots excludes"}`,
   },
@@ -72,6 +76,7 @@ export const text = {
     again: (what, seconds) => `${what}; retrying${seconds > 1 ? ` in ${seconds} s` : "…"}`,
     attached: (broker, home, blind) => `Connected to ${broker}${home ? `; ${home}, which served this web UI, is unreachable` : ""}${blind ? "; the map is not updating" : ""}`,
     noToken: (gone) => `${gone}, and the other brokers require a token`,
+    badToken: "The broker does not accept this tab's token. Reload the tab, and sign in again.",
     badOrigin: (origin) => ({
       summary: "The broker refuses this origin (HTTP 403)",
       advice: `Make the reverse proxy forward the Host header with its port, or add ${origin} to broker.origins.`,
@@ -95,6 +100,7 @@ export const text = {
     described: (world, robots, away) => `${world ? `Map of ${world}` : "Map"}: ${robots ? plural(robots, "robot") : "no robots yet"}${away ? `, ${away} away` : ""}`,
   },
   overview: {
+    size: (robots, isPaused) => `${plural(robots, "robot")}${isPaused ? ", paused" : ""}`,
     count: (worlds, troubled) => `${count(worlds)}${troubled ? `, ${count(troubled)} with problems` : ""}`,
     matches: (n, atLeast) => `${atLeast ? "≥ " : ""}${plural(n, "match", "matches")}`,
     problems: (counts) => counts.filter(([, n]) => n > 0).map(([problem, n]) => `${count(n)} ${problem}`).join(", "),
@@ -107,7 +113,8 @@ export const text = {
     routes: (client, broker) => `routes to ${client} at ${broker}`,
     noRoutes: "routes to the client that you select",
     reads: (robots) => plural(robots, "robot"),
-    broker: (b) => (b.error ? `${b.id}: ${b.error}` : `${b.id} reads ${plural(b.robots, "robot")}${b.here ? ", and this tab is connected to it" : ""}`),
+    robots: "Robots",
+    broker: (b, names) => (b.error ? `${b.id}: ${b.error}` : `${b.id} reads ${someOf(names) || plural(b.robots, "robot")}${b.here ? ", and this tab is connected to it" : ""}`),
     at: (broker) => `at ${broker}`,
     thisTab: "this tab",
     times: (half, most) => `p50 ${half}, p99 ${most}`,
@@ -132,7 +139,7 @@ export const text = {
     change: "Change",
     unsubscribe: "Unsubscribe",
     waiting: "waiting for the broker",
-    robots: "Robots that match the name patterns and provide the readings used in the condition",
+    robots: "Robots that match the name patterns and have the devices that the condition needs",
     count: (n) => plural(n, "robot"),
     flood: (unshown, now) => `not shown: ${count(unshown)}${now === undefined ? "" : `. The condition holds for ${plural(now, "robot")} now; the list and timeline show a sample. Set Robots or Trigger under Options to see every notification.`}`,
   },
@@ -243,6 +250,7 @@ export const text = {
     all: "Show all notifications",
     lost: (n) => `${count(n)} lost`,
     fresh: (n) => `${count(n)} new`,
+    outdated: "Outdated: refresh",
     empty: (some) => (some ? "Nothing has matched yet." : "No notifications yet. Subscribe to a condition to see its matches here."),
     spoken: (n, newest) => `${plural(n, "new notification")}, latest: ${newest}`,
     fault: (reason, untold) => `The broker violated the protocol: ${reason}${untold ? ` (and ${plural(untold, "earlier violation")})` : ""}`,
@@ -255,13 +263,15 @@ export const text = {
     },
   },
   slip: {
+    change: ({ state, blind }) => (state ? text.slip.true : blind ? text.slip.blind : text.slip.false),
     true: "became true",
     false: "became false",
     blind: "became false (blind)",
     sector: (name, range) => `${name} ${fixed(range, 3)} m`,
     nearest: (r) => `nearest ${fixed(r.min, 2)} m${Number.isFinite(r.bearing) ? ` at ${degrees(r.direction ?? r.bearing)}` : ""}`,
     neighbour: (n) => (n.robot ? `${fixed(n.distance, 2)} m from ${n.robot}, at ${degrees(n.bearing)}` : "no other robot"),
-    pose: (r) => `${fixed(r.x, 2)}, ${fixed(r.y, 2)} m · ${degrees(r.yaw ?? 0)}${Number.isFinite(r.speed) ? ` · ${fixed(r.speed, 2)} m/s` : ""}${r.stall ? " · stalled" : ""}`,
+    place: (r) => (r.pose === null ? text.robot.poseUnknown : `${fixed(r.x, 2)}, ${fixed(r.y, 2)} m · ${degrees(r.yaw ?? 0)}`),
+    pose: (r) => `${text.slip.place(r)}${Number.isFinite(r.speed) ? ` · ${fixed(r.speed, 2)} m/s` : ""}${r.stall ? " · stalled" : ""}`,
     about: (n) => `source ${n.source}, sequence number ${n.seq}${n.skipped ? `, ${n.skipped} skipped before it` : ""}`,
   },
   drive: {
@@ -275,6 +285,9 @@ export const text = {
     reduced: (requested, rules) => `${requested} requested; reduced by ${rules.join(", ")}`,
     stopped: "stopped",
     motors: (on) => (on ? "motors on" : "motors off"),
+    motorsIgnored: (on) => (on ? "The simulator ignores motor power." : "Stopped, but the simulator ignores motor power. Press Hold to keep the robot stopped."),
+    otherWorld: "The map shows another world. Return to the robot's world to drive it.",
+    earlierRobot: (robot, message) => `The last command to ${robot} failed: ${message}`,
     moves: (speed, turn) => `${fixed(speed, 1)} m/s, ${fixed(turn, 0)}°/s`,
     speed: (v) => `${fixed(v, 1)} m/s`,
     turn: (v) => `${fixed(v, 0)}°/s`,
@@ -282,11 +295,13 @@ export const text = {
     forbidden: "This token is not allowed to send commands.",
   },
   robot: {
-    facts: { world: "World", since: "Since", awaySince: "Away since", because: "Reason", lost: "Lost", source: "Source", pose: "Pose source" },
+    facts: { world: "World", since: "Since", awaySince: "Away since", because: "Reason", lost: "Lost", source: "Source", pose: "Pose source", lastPose: "Last known pose", broker: "Broker" },
     uncorrected: "same as odometry",
     lost: (n) => plural(n, "reading"),
     noReading: "no reading yet",
     noPosition: "no position",
+    poseUnknown: "pose unknown",
+    paused: "paused",
     custom: "custom readings",
     away: "away",
     stalled: "stalled",
@@ -323,6 +338,12 @@ export const text = {
   },
   zones: {
     corners: (n, least) => (n < least ? `${plural(n, "corner")}; a zone needs at least ${least}. Click to add one, or press Enter to add one at the crosshair.` : `${plural(n, "corner")}. Click the last one again, or press Z, to finish.`),
+    add: "Add this line under [zones] in the broker's configuration.",
+    replace: "A zone with this name exists. Replace its line under [zones], or choose another name.",
+    crossed: "The zone's edges cross. Discard it and draw it again.",
+    flat: "The zone has no area. Discard it and draw it again.",
+    unnamed: "Enter a name for the zone.",
+    unprintable: "The name must not contain control characters.",
     copied: "copied",
     selected: "selected; press Ctrl+C or ⌘C to copy",
   },
@@ -363,6 +384,7 @@ export const text = {
     silent: "unreachable",
     here: "this broker",
     registry: "holds the registry",
+    reads: (names) => `reads ${someOf(names)}`,
     gaveWay: (n) => `${plural(n, "inbox", "inboxes")} evicted`,
     up: (s) => (s === null ? "up" : `up for ${since(s)}`),
     down: (why) => (why ? `down: ${why}` : "down"),
@@ -371,11 +393,26 @@ export const text = {
     pair: (p) => [`Side ${p.side} of a pair, ${p.active ? "active" : "standby"} in term ${p.term} (${p.stands})`, p.heard ? (p.in_step ? "the other side is in sync" : "the other side is catching up") : "the other side is not responding",
       p.witness ? `witness ${p.witness} ${p.witness_answers ? "reachable" : "unreachable"}` : "no witness", `${plural(p.waiting, "batch", "batches")} waiting for the standby`].join("; "),
   },
+  reset: {
+    failed: (why) => `Reset failed: ${why}`,
+    noPattern: "no pattern selects only the robots of this world. Use callboard send PATTERN reset.",
+    unconfirmed: "Reset not confirmed",
+    unreachable: (broker) => `Broker ${broker} is unreachable, and may have more robots.`,
+    warning: "Warning",
+  },
   replay: {
     play: "Play",
     pause: "Pause",
     speed: (s) => (s === 0 ? "as fast as possible" : `${s} ×`),
-    at: (at, length) => `${minutes(at)} of ${minutes(length)}`,
+    at: (timestamp, last) => `${fixed(timestamp, 3)} s of ${fixed(last, 3)} s`,
+    inTrial: (timestamp, trial, last) => `${fixed(timestamp, 3)} s in trial ${trial} of ${last}`,
+    trial: (trial) => `Trial ${trial}`,
+    noTrial: (trial) => `The recording has no trial ${trial}.`,
+    noTime: (timestamp, trial) => `${trial === null ? "The recording" : `Trial ${trial}`} does not include the timestamp ${fixed(timestamp, 3)} s.`,
+    findingTrials: "Reading the recording…",
+    noTrials: (why) => `Cannot read the recording: ${why}`,
+    noMoment: (why) => `Cannot read this moment: ${why}`,
+    noMatches: (why) => `Cannot search the recording: ${why}`,
     searching: "searching…",
     found: (n, marks, more) => `${plural(n, "notification")} in the recording${more ? `, the first ${count(marks)} marks are shown` : ""}`,
     none: "Condition matches in the recording: none yet",

@@ -54,7 +54,7 @@ export class TimeLine extends Emitter {
 
   /** What is shown, in ms. */
   get window() {
-    return { ...timeAxis.range, cursor: timeAxis.cursor, rows: this.#rows.length, chosen: this.#chosen?.robot ?? null };
+    return { ...timeAxis.range, cursor: timeAxis.cursor, boundaries: timeAxis.boundaries, rows: this.#rows.length, chosen: this.#chosen?.robot ?? null };
   }
 
   get #span() { return timeAxis.range.to - timeAxis.range.from; }
@@ -139,7 +139,7 @@ export class TimeLine extends Emitter {
     timeAxis.setCursor(mark.from);
     const entry = this.#past.entry(mark);
     if (entry) this.#show(entry);
-    const said = text.past.mark(mark.robot, mark.watch.spec.condition, timeAxis.format(mark.from), mark.count);
+    const said = text.past.mark(mark.robot, mark.watch.spec.condition, entry ? timeAxis.label(entry) : timeAxis.format(mark.from), mark.count);
     setText(byId("time-said"), entry ? said : `${said}; ${text.past.gone}`);
     this.#draw();
   }
@@ -177,11 +177,25 @@ export class TimeLine extends Emitter {
     c.clearRect(0, 0, width, height);
     this.#axis(c, height);
     this.#rows.forEach((row, i) => this.#row(c, row, axisHeight + rowHeight * i, this.#rows[i - 1]?.watch !== row.watch));
+    this.#boundaries(c, height);
     this.#cursor(c, height);
     setText(byId("time-count"), text.past.marks(count(marks.reduce((sum, m) => sum + m.count, 0)), plural(this.#rows.length, "row")));
     byId("time-now").setAttribute("aria-pressed", String(timeAxis.range.following));
     const label = text.past.timeline(this.#rows.length, timeAxis.format(timeAxis.range.from), timeAxis.format(this.window.to));
     if (canvas.getAttribute("aria-label") !== label) canvas.setAttribute("aria-label", label);
+  }
+
+  /** Marks the start of each trial. @param {CanvasRenderingContext2D} c @param {number} height */
+  #boundaries(c, height) {
+    const { from, to, boundaries } = this.window;
+    for (const { at, trial } of boundaries.filter((b) => b.at >= from && b.at <= to)) {
+      const x = Math.round(this.#x(at));
+      const label = text.replay.trial(trial);
+      c.clearRect(x - 1, 0, c.measureText(label).width + 10, axisHeight - 4);
+      c.fillStyle = this.#theme["ink-2"];
+      c.fillRect(x - 1, 0, 2, height);
+      c.fillText(label, x + 4, axisHeight / 2 - 2);
+    }
   }
 
   /** @param {CanvasRenderingContext2D} c @param {number} height */

@@ -1,4 +1,4 @@
-/** @typedef {{at: number, time: number, device: string, value: number}} Sample at is axis time in ms, time the reading's in s */
+/** @typedef {{at: number, time: number, device: string, value: number, trial?: number}} Sample at is axis time in ms, time the reading's in s */
 
 const maxSamples = 10_000;
 
@@ -35,8 +35,11 @@ export class Trace {
     const times = [];
     const values = [];
     let previous = Infinity;
-    for (const { at, value } of this.samples.slice(Math.max(0, this.#index(from)), this.#index(to) + 2)) {
-      if (at - previous > limit) {
+    let previousTrial;
+    for (const { at, value, trial } of this.samples.slice(Math.max(0, this.#index(from)), this.#index(to) + 2)) {
+      const beginsTrial = times.length > 0 && trial !== previousTrial;
+      previousTrial = trial;
+      if (at - previous > limit || beginsTrial) {
         times.push((at + previous) / 2);
         values.push(null);
       }

@@ -1,6 +1,7 @@
 import { Emitter } from "../emitter.js";
 import { ebbs, floods } from "./flood.js";
 import { isOverloaded, Lag } from "./lag.js";
+import { MatchGroups } from "./matchgroups.js";
 import { colours } from "./theme.js";
 import { timeAxis } from "./timeaxis.js";
 
@@ -18,6 +19,12 @@ export class Meter {
     this.#advance(now);
     this.total += n;
     this.#buckets[this.#second % seconds] += n;
+  }
+
+  /** Counts one event. One of the past is no part of the rate. */
+  count(isPast) {
+    if (isPast) this.total++;
+    else this.add();
   }
 
   /** Events per second, over the last few whole seconds. */
@@ -67,14 +74,16 @@ class Watch {
 /**
  * The user's subscriptions, side by side, each with a colour. They outlive a
  * reload of the page. Events: list, notified {notification, matches: [{watch,
- * state, values}]}, holds {watch, robot, holds} of one that floods, sampling (a watch).
+ * state, values}], recorded: see deliver}, rewind, holds {watch, robot, holds} of one that floods, sampling (a watch),
+ * replaced (the watch that an edit has ended).
  */
 export class Watches extends Emitter {
   #client;
   #store;
   #floods;
   #watches = new Map(); // id → Watch
-  #startsWithLatest = false;
+  #isRecorded = false;
+  #groups = new MatchGroups(); // of the notifications in meter
   meter = new Meter(); // of all notifications
 
   constructor({ client, store, floods }) {
@@ -87,7 +96,8 @@ export class Watches extends Emitter {
     this.lag.on("overload", (ids) => {
       for (const watch of this.all) if (watch.mayFlood && ids.includes(watch.id)) this.#sample(watch);
     });
-    client.on("notification", (n) => this.#notified(n, false));
+    client.on("notification", (n) => { if (!this.#isRecorded) this.#notified(n, false); });
+    client.on("status", (s) => { if (s.name === "attached") this.retryFailed(); });
     client.on("gap", (m) => { if (m.why === "overflow") this.#relieve(); });
   }
 
@@ -105,14 +115,35 @@ export class Watches extends Emitter {
     this.#changed();
   }
 
-  /** Makes all subscriptions, present and future, test the latest readings. A paused replay sends no others. */
-  startWithLatest() {
-    this.#startsWithLatest = true;
-    for (const watch of this.all) this.#testLatest(watch);
+  /** Leaves the notifications to `deliver`. The broker then only checks the subscriptions, so it need not keep theirs. */
+  followRecording() {
+    this.#isRecorded = true;
+    for (const watch of this.all) this.#keepLatest(watch);
   }
 
-  /** Subscribes; rejects with the broker's error, and then nothing is kept. */
+  /**
+   * Forgets a recording's notifications, before those of another position are delivered.
+   * @param {Record<string, import("./recordedmatches.js").Earlier>} earlier those that will not be, by subscription
+   * @param {number} skipped their number
+   */
+  rewind(earlier, skipped) {
+    this.meter = new Meter();
+    this.meter.total = skipped;
+    this.#groups = new MatchGroups();
+    for (const watch of this.all) {
+      watch.meter = new Meter();
+      watch.meter.total = earlier[watch.id]?.count ?? 0;
+    }
+    this.emit("rewind", earlier);
+  }
+
+  /** @param {object} notification of a recording @param {{pose: object | null, isPast: boolean}} recorded isPast: a seek has skipped it */
+  deliver(notification, recorded) { this.#notified(notification, false, recorded); }
+
+  /** Subscribes unless an equal subscription exists; rejects with the broker's error, and then nothing is kept. */
   async add(spec) {
+    const existing = this.#find(spec);
+    if (existing && !existing.problem) return existing;
     const watch = new Watch({ ...spec, id: this.#freeId() }, this.#freeColour());
     await this.#subscribe(watch);
     this.#watches.set(watch.id, watch);
@@ -122,29 +153,39 @@ export class Watches extends Emitter {
 
   /** Subscribes unless that is there; what is wrong is shown at its card. */
   want(spec) {
-    const same = (a, b) => JSON.stringify(sorted(a)) === JSON.stringify(sorted(b));
-    if (this.all.some((w) => same({ ...w.spec, id: "" }, { ...spec, id: "" }))) return;
+    if (this.#find(spec)) return;
     const watch = new Watch({ ...spec, id: this.#freeId() }, this.#freeColour());
     this.#watches.set(watch.id, watch);
     this.#subscribe(watch).catch((error) => { watch.problem = error; }).finally(() => this.#changed());
     this.#changed();
   }
 
-  /** Changes condition and options; rejects with the broker's error, and then nothing is changed. */
+  /**
+   * Replaces a subscription by a new one with its place and colour. An update would keep its states and its waiting notifications.
+   * It rejects with the broker's error, and then nothing is changed.
+   */
   async change(watch, spec) {
-    const changes = { robots: [], trigger: "every", min_interval: 0, for: 0, select: {}, keep: "all", ...spec };
-    if (this.#startsWithLatest) changes.initial = true;
-    if (watch.subscription) await watch.subscription.update(changes);
-    const whole = { ...spec, id: watch.id };
-    if (!watch.subscription) await this.#subscribe(watch, whole);
-    this.#ebb(watch);
-    watch.spec = whole;
-    watch.problem = null;
-    this.#changed();
+    const successor = new Watch({ ...spec, id: this.#freeId() }, watch.colour);
+    await this.#subscribe(successor);
+    if (watch.removed) return this.#leave(successor);
+    this.#watches = new Map(this.all.map((w) => (w === watch ? [successor.id, successor] : [w.id, w])));
+    this.meter.total -= this.#groups.withdraw(watch.id);
+    if (this.#watches.size === 1) this.meter = new Meter();
+    this.emit("replaced", watch);
+    await this.remove(watch);
+  }
+
+  /** Subscribes again to what the broker has refused or ended, since the cause may be gone. */
+  retryFailed() {
+    for (const watch of this.all) {
+      if (!watch.problem || watch.flood || this.#client.subscriptions.has(watch.id)) continue;
+      this.#subscribe(watch).catch((error) => { watch.problem = error; }).finally(() => this.emit("list"));
+    }
   }
 
   async remove(watch) {
     this.#watches.delete(watch.id);
+    this.#groups.forget(watch.id);
     watch.removed = true;
     this.#ebb(watch);
     this.#changed();
@@ -171,6 +212,7 @@ export class Watches extends Emitter {
   }
 
   #sample(watch) {
+    if (this.#isRecorded) return;
     const holding = new Set();
     const failed = (error) => {
       watch.problem = error;
@@ -181,6 +223,7 @@ export class Watches extends Emitter {
       const skipped = notification.skipped ?? 0;
       watch.unshown += skipped;
       for (const meter of [watch.meter, this.meter]) meter.add(Date.now(), skipped);
+      this.#groups.add([watch.id], skipped);
       this.#notified(notification, true);
     };
     const state = (robot, holds) => {
@@ -209,44 +252,60 @@ export class Watches extends Emitter {
     return watch.subscription?.unsubscribe().catch((error) => { if (error.code !== "closed") console.warn("callboard:", error.message); });
   }
 
-  async #subscribe(watch, spec = watch.spec) {
-    const isInitial = this.#startsWithLatest;
-    watch.subscription = await this.#client.subscribe(isInitial ? { ...spec, initial: true } : spec, {
-      changed: () => this.emit("list"),
+  async #subscribe(watch) {
+    const { spec } = watch;
+    const wasRecorded = this.#isRecorded;
+    let wasFailing = false;
+    watch.subscription = await this.#client.subscribe(wasRecorded ? { ...spec, keep: "latest" } : spec, {
+      changed: ({ blind }) => {
+        const isFailing = blind.some(({ cause }) => cause === "failed");
+        if (wasFailing && !isFailing) watch.problem = null;
+        wasFailing = isFailing;
+        this.emit("list");
+      },
       error: (error, ended) => {
         watch.problem = error;
         if (ended) watch.subscription = null;
         this.emit("list");
       },
     });
+    watch.problem = null;
     if (watch.removed) await this.#leave(watch); // it went while it was waited for
-    else if (this.#startsWithLatest && !isInitial) this.#testLatest(watch);
+    else if (this.#isRecorded && !wasRecorded) this.#keepLatest(watch);
   }
 
-  /** Has the broker test the latest readings, unless that could repeat a notification. */
-  #testLatest(watch) {
-    if (watch.meter.total > 0) return;
-    watch.subscription?.update({ initial: true }).catch((error) => { if (error.code !== "closed") console.warn("callboard:", error.message); });
+  #keepLatest(watch) {
+    watch.subscription?.update({ keep: "latest" }).catch((error) => { if (error.code !== "closed") console.warn("callboard:", error.message); });
   }
 
-  #notified(notification, isSample) {
+  #notified(notification, isSample, recorded = null) {
     const matches = [];
-    let isCounted = false;
+    const countedIDs = [];
     for (const { id, state, values, blind } of notification.subscriptions ?? []) {
       const watch = this.#watches.get(id);
       if (!watch) continue;
-      watch.meter.add();
-      isCounted = true;
+      if (state !== false) watch.meter.count(recorded?.isPast);
+      countedIDs.push(id);
       if (watch.flood && !isSample) watch.unshown++; // showing the backlog would prolong the lag
       else matches.push({ watch, state, values, blind });
     }
-    if (isCounted) this.meter.add();
-    if (matches.length) this.emit("notified", { notification, matches });
+    if (countedIDs.length) {
+      this.meter.count(recorded?.isPast);
+      this.#groups.add(countedIDs, 1);
+    }
+    matches.sort((a, b) => Number(a.state === false) - Number(b.state === false)); // the first gives the notification its colour and label
+    if (matches.length) this.emit("notified", { notification, matches, recorded });
   }
 
   #changed() {
     this.#store.save(this.all.map(({ spec, colour }) => ({ spec, colour })));
     this.emit("list");
+  }
+
+  /** The watch with this condition and these options. */
+  #find(spec) {
+    const key = (s) => JSON.stringify(sorted({ ...s, id: "" }));
+    return this.all.find((w) => key(w.spec) === key(spec));
   }
 
   #freeId() {

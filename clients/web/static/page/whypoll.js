@@ -7,6 +7,8 @@ import { text } from "./text.js";
 /** @typedef {{question: Question, answer?: Answer, problem?: string}} Result it has an answer or a problem */
 
 const period = 1000; // ms from an answer to the next request
+const quickPeriod = 200; // ms, instead of period after a refresh
+const quickRequests = 8; // they cover the time in which a robot starts or brakes
 const timeout = 5000; // ms
 
 /** @param {Question} question @param {AbortSignal} signal @returns {Promise<Result>} */
@@ -27,6 +29,8 @@ export class WhyPoll {
   #show;
   #key = "null"; // the current question, as JSON
   #timer = 0;
+  #version = 0; // an answer to an earlier version is outdated
+  #quickRequestsLeft = 0;
   /** @type {AbortController | null} */
   #inFlight = null;
 
@@ -46,6 +50,17 @@ export class WhyPoll {
     const key = JSON.stringify(document.hidden ? null : this.#question());
     if (key === this.#key) return;
     this.#key = key;
+    this.#restart();
+  }
+
+  /** Drops a result that a command has outdated, and asks at once and then more often for a while. */
+  refresh() {
+    this.#quickRequestsLeft = quickRequests;
+    this.#restart();
+  }
+
+  #restart() {
+    this.#version++;
     this.#show(null);
     if (this.#inFlight) this.#inFlight.abort();
     else this.#poll();
@@ -57,14 +72,20 @@ export class WhyPoll {
     if (!question) return;
     const request = new AbortController();
     this.#inFlight = request;
-    const key = this.#key;
+    const version = this.#version;
     const deadline = setTimeout(() => request.abort(), timeout);
     const result = await ask(question, request.signal);
     clearTimeout(deadline);
     this.update();
     this.#inFlight = null;
-    const outdated = key !== this.#key;
+    const outdated = version !== this.#version;
     if (!outdated) this.#show(result);
-    this.#timer = window.setTimeout(() => this.#poll(), outdated ? 0 : period);
+    this.#timer = window.setTimeout(() => this.#poll(), outdated ? 0 : this.#nextPeriod());
+  }
+
+  #nextPeriod() {
+    if (this.#quickRequestsLeft === 0) return period;
+    this.#quickRequestsLeft--;
+    return quickPeriod;
   }
 }

@@ -17,6 +17,7 @@ export class Words extends Emitter {
   /** @type {import("./topics.js").Topic[]} */
   topics = [];
   #custom = new Map(); // published field → type
+  #loaded = ""; // the latest answer
 
   /**
    * Remembers the fields of a custom reading, for completion.
@@ -32,24 +33,43 @@ export class Words extends Emitter {
   /** Asks the broker; what it does not tell stays empty. */
   async load() {
     try {
-      const answer = await api("words");
-      if (!answer.ok) return;
-      const { variables, kinds, functions, zones, extras, topics } = await answer.json();
-      Object.assign(this, { variables: variables ?? [], kinds: kinds ?? [], functions: functions ?? [], zones: zones ?? {}, extras: extras ?? [], topics: topics ?? [] });
-      this.emit("change");
+      await this.#fetch();
     } catch (error) {
       console.warn("callboard: cannot load condition names and functions:", error.message);
     }
   }
 
-  /** Asks for the ROS topics again, because a robot has come up. */
-  async loadTopics() {
+  /** Asks again, because the zones or the ROS topics may have changed. */
+  async reload() {
     try {
-      const answer = await api("words");
-      if (answer.ok) this.topics = (await answer.json()).topics ?? [];
+      await this.#fetch();
     } catch {
       // The broker is unreachable, which the connection's status shows.
     }
+  }
+
+  /**
+   * Reloads after a restart or failover. No event reports a reloaded configuration, so it also does when the user returns to the window.
+   * @param {import("../callboard.js").Client} client
+   */
+  follow(client) {
+    let isFirstAttempt = true; // load covers it
+    client.on("status", ({ name }) => {
+      if (name === "attached" && !isFirstAttempt) this.reload();
+      if (name !== "connecting") isFirstAttempt = false;
+    });
+    addEventListener("focus", () => { if (client.status.name === "attached") this.reload(); });
+  }
+
+  async #fetch() {
+    const answer = await api("words");
+    if (!answer.ok) return;
+    const body = await answer.text();
+    if (body === this.#loaded) return;
+    const { variables, kinds, functions, zones, extras, topics } = JSON.parse(body);
+    this.#loaded = body;
+    Object.assign(this, { variables: variables ?? [], kinds: kinds ?? [], functions: functions ?? [], zones: zones ?? {}, extras: extras ?? [], topics: topics ?? [] });
+    this.emit("change");
   }
 
   /** A field of the readings of one of Player's interfaces; null if it is not known. */

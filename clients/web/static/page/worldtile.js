@@ -33,9 +33,9 @@ export class WorldTile {
       h("span", { class: "tile-line" }, this.#matches, this.#problems)));
   }
 
-  /** @param {string} matches @param {string} problems */
-  describe(matches, problems) {
-    setText(this.#size, text.cards.count(this.robots.length));
+  /** @param {string} matches @param {string} problems @param {boolean} isPaused */
+  describe(matches, problems, isPaused) {
+    setText(this.#size, text.overview.size(this.robots.length, isPaused));
     setText(this.#matches, matches);
     setText(this.#problems, problems);
     this.item.classList.toggle("troubled", problems !== "");

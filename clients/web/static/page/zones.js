@@ -1,6 +1,7 @@
 import { Emitter } from "../emitter.js";
 import { byId, setText } from "./dom.js";
 import { text } from "./text.js";
+import { zoneProblem } from "./zonecheck.js";
 
 const near = 9; // px; a corner at the first or last one ends the zone
 const least = 3; // corners
@@ -61,12 +62,22 @@ export class Zones extends Emitter {
     byId("zone-done").hidden = !drawn;
     setText(byId("zone-hint"), drawing ? text.zones.corners(drawing.length, least) : "");
     byId("zone-hint").hidden = !drawing;
-    setText(byId("zone-said"), "");
     this.#write();
     this.emit("change");
   }
 
-  #write() { byId("zone-toml").value = this.drawn ? toml(byId("zone-name").value, this.drawn) : ""; }
+  /** Offers the drawn zone's TOML, or says what is wrong with the zone. */
+  #write() {
+    const name = byId("zone-name").value;
+    const problem = this.drawn ? zoneProblem(name, this.drawn) : "";
+    const isOffered = this.drawn !== null && !problem;
+    byId("zone-toml").value = isOffered ? toml(name, this.drawn) : "";
+    byId("zone-toml").hidden = !isOffered;
+    byId("zone-copy").disabled = !isOffered;
+    byId("zone-advice").className = problem ? "error" : "hint";
+    setText(byId("zone-advice"), problem || (Object.hasOwn(this.#words.zones, name) ? text.zones.replace : text.zones.add));
+    setText(byId("zone-said"), "");
+  }
 
   async #copy() {
     const field = byId("zone-toml");
@@ -81,10 +92,10 @@ export class Zones extends Emitter {
   }
 }
 
-/** A zone as it stands in a broker's configuration. */
+/** A zone's line in the table [zones]. It has no header, since TOML allows that only once in a file. */
 export function toml(name, points) {
   const key = /^[A-Za-z0-9_-]+$/.test(name) ? name : JSON.stringify(name);
-  return `[zones]\n${key} = [${points.map(([x, y]) => `[${x}, ${y}]`).join(", ")}]\n`;
+  return `${key} = [${points.map(([x, y]) => `[${x}, ${y}]`).join(", ")}]\n`;
 }
 
 /** Paints the zones; takes what paint.js takes. */
