@@ -5,7 +5,9 @@ package main
 import (
 	"os"
 
+	"callboard/clients/web"
+	"callboard/clients/web/bundle"
 	"callboard/cmd/callboard/internal/program"
 )
 
-func main() { os.Exit(program.Execute()) }
+func main() { os.Exit(program.Execute(bundle.Of(web.FS()))) }

@@ -11,6 +11,7 @@ import (
 
 	"callboard/bridge/benchtest"
 	"callboard/internal/tempdir"
+	"callboard/player"
 )
 
 func direct() Workload {
@@ -18,9 +19,11 @@ func direct() Workload {
 		Name:    "direct",
 		Summary: "programs that use a broker, compared with reading Player directly",
 		About: `Every program wants to know when any robot's scan has a range below --near. The robots
-wander in callboard sim, with the same seed in each case:
+wander in callboard sim, with the same seed in each case. As in Stage, a scanner is a
+ranger with about 180 beams, which sends ranges and intensities as 64-bit floats:
 
   direct     each program opens only the scanner of every robot, and tests each scan
+  laser      the same, from a laser alias, which rounds the ranges to 32 bits
   scans      through a broker; the program decodes each matching scan
   select     the same, but it gets only the nearest range
   change     the same, but only when a robot's state changes
@@ -41,11 +44,15 @@ separate processes. Bytes are TCP payload in both directions, after start-up.`,
 // maxDirectRobots is how many robots the simulator gives a port each.
 const maxDirectRobots = 256
 
+// directScanners has the interface that the programs open, for each case without a broker.
+// A broker opens the ranger.
+var directScanners = map[string]player.Interface{"direct": player.InterfaceRanger, "laser": player.InterfaceLaser}
+
 func runDirect(ctx context.Context, v Values, report func(Result)) error {
 	if n := v.Int("robots"); n < 1 || n > maxDirectRobots {
 		return fmt.Errorf("--robots is %d, expected 1 to %d", n, maxDirectRobots)
 	}
-	for _, way := range []string{"direct", "scans", "select", "change"} {
+	for _, way := range []string{"direct", "laser", "scans", "select", "change"} {
 		if err := measureDirect(ctx, v, way, report); err != nil {
 			return fmt.Errorf("%s: %w", way, err)
 		}
@@ -67,8 +74,9 @@ func measureDirect(ctx context.Context, v Values, way string, report func(Result
 	defer func() { err = errors.Join(err, terminate(simulator)) }()
 	programs := &watchers{count: v.Int("programs"), near: v.Float("near")}
 	meters := append(programs.meters(), processMeter("simulator", simulator))
-	connect := func(ctx context.Context) error { return programs.readDirectly(ctx, players) }
-	if way != "direct" {
+	scanner, isDirect := directScanners[way]
+	connect := func(ctx context.Context) error { return programs.readDirectly(ctx, players, scanner) }
+	if !isDirect {
 		args, failed := serveArguments(dir, players)
 		if failed != nil {
 			return failed
@@ -92,7 +100,15 @@ func measureDirect(ctx context.Context, v Values, way string, report func(Result
 	}
 	name := fmt.Sprintf("%s, %d robots, %d programs", way, len(players), programs.count)
 	report(Result{Case: name, Metric: "connections of the programs", Value: float64(programs.connections.Load()), Unit: "1"})
-	return reportRates(ctx, name, meters, v.Duration("time"), report)
+	bytesBefore := programs.bytes.Load()
+	messagesBefore := programs.messages.Load()
+	if err := reportRates(ctx, name, meters, v.Duration("time"), report); err != nil {
+		return err
+	}
+	if messages := programs.messages.Load() - messagesBefore; messages > 0 {
+		report(Result{Case: name, Metric: "traffic for each message", Value: float64(programs.bytes.Load()-bytesBefore) / float64(messages), Unit: "B"})
+	}
+	return nil
 }
 
 // startSwarm starts a simulator of wandering robots, and returns their addresses.

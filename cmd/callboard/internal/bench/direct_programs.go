@@ -104,13 +104,12 @@ func (w *watchers) notified(e client.Event) {
 	}
 }
 
-// readDirectly connects each program to every robot, until ctx ends. It opens the laser,
-// whose float32 ranges are Player's smallest form of a scan.
-func (w *watchers) readDirectly(ctx context.Context, players []string) error {
+// readDirectly connects each program to every robot, until ctx ends. It opens only the scanner.
+func (w *watchers) readDirectly(ctx context.Context, players []string, scanner player.Interface) error {
 	for _, address := range slices.Repeat(players, w.count) {
-		laser := func(a player.Addr) bool { return a.Interf == player.InterfaceLaser }
+		isScanner := func(a player.Addr) bool { return a.Interf == scanner && a.Index == 0 }
 		c, err := playerclient.New(playerclient.Config{
-			Address: address, Open: laser, Twin: laser, Handler: scanReader{w}, Holding: func() bool { return false },
+			Address: address, Open: isScanner, Twin: isScanner, Handler: scanReader{w}, Holding: func() bool { return false },
 			Dial: func(ctx context.Context, address string) (net.Conn, error) { return w.dial(ctx, "tcp", address) },
 		})
 		if err != nil {
@@ -126,6 +125,9 @@ type scanReader struct{ *watchers }
 
 func (r scanReader) Message(_ player.Header, payload any) {
 	if scan, ok := payload.(*iface.LaserData); ok && len(scan.Ranges) > 0 {
+		r.take(nearest(scan.Ranges))
+	}
+	if scan, ok := payload.(*iface.RangerDataRange); ok && len(scan.Ranges) > 0 {
 		r.take(nearest(scan.Ranges))
 	}
 }

@@ -16,7 +16,6 @@ import (
 	"callboard/bridge/config"
 	"callboard/bridge/gateway"
 	"callboard/bridge/robots"
-	"callboard/clients/web"
 
 	"golang.org/x/sync/errgroup"
 )
@@ -62,7 +61,7 @@ func NewCluster(d Config) (*Cluster, error) {
 	}
 	for i := range d.Brokers {
 		b, err := d.broker(n, i, links, bridge.Config{
-			Page: web.FS(), ViewClip: d.ViewClip, Logger: d.Logger.With("broker", n.ids[i]),
+			Page: d.Page, ViewClip: d.ViewClip, Logger: d.Logger.With("broker", n.ids[i]),
 			World: d.FloorPlan, Wanders: n.wanders,
 		}, func(c *config.Config) {
 			c.Broker.Data = filepath.Join(d.Dir, n.ids[i])

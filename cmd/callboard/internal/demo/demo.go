@@ -3,6 +3,7 @@
 package demo
 
 import (
+	"io/fs"
 	"log/slog"
 
 	"callboard/bridge"
@@ -62,6 +63,7 @@ type Config struct {
 	Sight     bool    // with Adhoc, walls block beacons
 	Dir       string  // parent of the brokers' data directories
 	Logger    *slog.Logger
+	Page      fs.FS // the web UI
 	ViewClip  bridge.ClipViewer
 
 	// Settings loads a new broker configuration and applies change before validating it.

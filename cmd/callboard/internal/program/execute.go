@@ -4,6 +4,7 @@ package program
 import (
 	"context"
 	"fmt"
+	"io/fs"
 	"os"
 	"os/signal"
 	"syscall"
@@ -17,7 +18,8 @@ import (
 const stopTime = 5 * time.Second
 
 // Execute runs the binary until its command ends, and returns the exit status.
-func Execute() int {
+// page is the web UI. It is passed in so that tests need not link its bundler.
+func Execute(page fs.FS) int {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	signals := make(chan os.Signal, 2)
@@ -27,7 +29,7 @@ func Execute() int {
 	if !signal.Ignored(syscall.SIGHUP) {                    // nohup
 		signal.Notify(hangup, syscall.SIGHUP)
 	}
-	env := &cmdutil.Env{Name: os.Args[0], Stdin: os.Stdin, Stdout: safetext.Guard(cmdutil.Output{File: os.Stdout}), Stderr: safetext.Guard(os.Stderr), Getenv: os.Getenv}
+	env := &cmdutil.Env{Name: os.Args[0], Stdin: os.Stdin, Stdout: safetext.Guard(cmdutil.Output{File: os.Stdout}), Stderr: safetext.Guard(os.Stderr), Getenv: os.Getenv, Page: page}
 	go func() {
 		select {
 		case <-signals:

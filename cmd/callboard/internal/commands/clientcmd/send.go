@@ -27,17 +27,19 @@ func Send(env *cmdutil.Env) cmdutil.Command {
 	return cmdutil.Command{
 		Name: "send", Summary: "send a command to a robot and print the result", Args: "ROBOT COMMAND [ARGUMENT…]",
 		About: `Sends a command to a robot through a broker and prints the result.
-For stop, hold and release, ROBOT may be a pattern. The exit status is then 0
-only if every matching robot confirmed and every broker was reachable.
+For velocity, stop, hold, release and reset, ROBOT may be a pattern. The exit status
+is then 0 only if every matching robot confirmed and every broker was reachable.
 If a goal is accepted as paused, send waits until it resumes or is cancelled.
 Velocities are in m/s and rad/s, poses in m and rad. Commands:
 ` + indent(strings.Join(robots.CommandNames(), "\n"), "  "),
 		Examples: []string{
 			"callboard send r0 velocity 0.5 0 -0.2",
+			"callboard send 'r*' velocity 0.3 0 0 5",
 			"callboard send r0 stop",
 			"callboard send '*' hold",
 			"callboard send 'r*' release",
 			"callboard send r0 hold --reason 'changing a wheel'",
+			"callboard send '*' reset",
 			"callboard send r0 motor_power on",
 			"callboard send r0 set_odometry 0 0 0",
 		},
@@ -92,7 +94,7 @@ func commandArguments(texts []string) []any {
 
 func sendCommand(ctx context.Context, env *cmdutil.Env, config callboard.Config, command callboard.Command, asJSON bool) error {
 	if protocol.IsPattern(command.Robot) && !command.HasPattern() {
-		return cmdutil.Usagef("%s needs the name of one robot; only stop, hold and release take a pattern", command.Name)
+		return cmdutil.Usagef("%s needs the name of one robot; only velocity, stop, hold, release and reset take a pattern", command.Name)
 	}
 	if err := command.CheckPattern(); err != nil && command.HasPattern() {
 		return cmdutil.Usagef("%s", protocol.ProblemOf(err).Message)
@@ -113,7 +115,7 @@ func sendCommand(ctx context.Context, env *cmdutil.Env, config callboard.Config,
 	if err != nil {
 		return cmdclient.ExplainCommand(err)
 	}
-	if command.HasPattern() {
+	if command.HasPattern() || command.Name == protocol.CommandReset {
 		return cmp.Or(printPatternResult(env, result, asJSON), checkLockOut(command, result))
 	}
 	if err := checkLockOut(command, result); err != nil {
@@ -139,11 +141,19 @@ func checkLockOut(command callboard.Command, result json.RawMessage) error {
 
 // commandInTime sends a command, and bounds the wait for its answer.
 func commandInTime(ctx context.Context, client *callboard.Client, command callboard.Command) (json.RawMessage, error) {
-	waiting, cancel := context.WithTimeout(ctx, cmdclient.AnswerTime+time.Duration(command.TTL*float64(time.Second)))
+	ttl := time.Duration(command.TTL * float64(time.Second))
+	if command.Name == protocol.CommandReset {
+		ttl, _ = command.Lifetime()
+	}
+	waiting, cancel := context.WithTimeout(ctx, cmdclient.AnswerTime+ttl)
 	defer cancel()
 	result, err := client.Command(waiting, command)
 	if errors.Is(err, context.DeadlineExceeded) {
 		return nil, fmt.Errorf("no answer to %s within %s: the command may or may not have been executed", command.Name, cmdclient.AnswerTime)
+	}
+	// A broker of 0.8 takes the pattern for a name.
+	if err != nil && command.Name == protocol.CommandReset && command.HasPattern() && strings.Contains(err.Error(), "no robot is named") {
+		return nil, errors.New("the broker is of an earlier release, which has no reset; upgrade it")
 	}
 	return result, err
 }
@@ -166,7 +176,7 @@ func printCommandResult(env *cmdutil.Env, result json.RawMessage, asJSON bool) {
 		fmt.Fprintln(env.Stdout, "ok")
 	default:
 		printer := cmdclient.NewNotificationPrinter(env, false)
-		if fields := printer.Values(result, 0); len(fields) > 0 {
+		if fields := printer.Values(result); len(fields) > 0 {
 			fmt.Fprintln(safetext.Raw(env.Stdout), strings.Join(fields, " "))
 		} else {
 			fmt.Fprintln(env.Stdout, string(result))

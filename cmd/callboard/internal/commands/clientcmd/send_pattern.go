@@ -62,9 +62,12 @@ func printStandingHolds(env *cmdutil.Env, result protocol.PatternResult) {
 	}
 }
 
-// describeSuccess says what a release has ended, and adds the warnings.
+// describeSuccess says what a release has ended or which rules reduced a velocity, and adds the warnings.
 func describeSuccess(r protocol.RobotResult) string {
 	outcome := "ok"
+	if r.LimitedBy != nil {
+		outcome += ", limited by rule " + strings.Join(r.LimitedBy, ", ")
+	}
 	if r.Released != nil {
 		outcome += ", ended the hold by " + protocol.DescribeHolds(r.Released, cmdclient.UnixNow())
 	}

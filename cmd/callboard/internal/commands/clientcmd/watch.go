@@ -28,8 +28,8 @@ func Watch(env *cmdutil.Env) cmdutil.Command {
 		Name: "watch", Summary: "subscribe to a condition and print its notifications", Args: "CONDITION",
 		About: `Prints a line for each reading that matches the condition: the robot, the device,
 the time in seconds, and the main values or those chosen with --select. Other events,
-such as a disconnected robot, lost notifications or a robot for which the condition
-is blind (it lacks an input), are reported on stderr. Robots that disconnect or
+such as a new trial, a disconnected robot, lost notifications or a robot for which the
+condition is blind (it lacks an input), are reported on stderr. Robots that disconnect or
 connect together share one line. The first count of robots may omit those of other
 brokers and those that are away; watch then reports the total a second later.
 
@@ -138,6 +138,7 @@ type watcher struct {
 	most         int           // notifications; 0: no end
 	timeout      time.Duration // 0: none
 	printed      int
+	trials       map[string]uint32 // by robot, of its last notification
 	blind        []callboard.BlindCause
 	failure      error // why printing ended
 	hasMatched   atomic.Bool
@@ -150,6 +151,8 @@ type watcher struct {
 	expired bool              // no broker had that subscription any more
 	saved   chan struct{}     // closed once the file has the subscription
 	pipe    pipeReader        // of stdout
+
+	warnOnce func() // of the session that this one replaces; nil if none was found
 
 	broker  string // that it hangs on, or did last
 	reached bool   // a broker took it
@@ -339,6 +342,7 @@ func (w *watcher) print(n *callboard.Notification, end context.CancelCauseFunc) 
 	if w.failure != nil || (w.most > 0 && w.printed >= w.most) {
 		return false
 	}
+	w.noteTrial(n)
 	write := w.out.Print
 	if w.table != nil {
 		write = w.table.print
@@ -367,7 +371,7 @@ func (w *watcher) handle(event callboard.Event, end context.CancelCauseFunc) {
 		}
 	case *callboard.Gap:
 		if e.Source == callboard.PreviousSession {
-			w.note("warning: %s; --resume FILE continues a session", e.Why)
+			w.warnOfDiscard(e)
 			return
 		}
 		if e.To == nil {

@@ -79,6 +79,7 @@ func (w *watcher) runCommand(ctx context.Context, n *callboard.Notification, end
 		end(err)
 		return false
 	}
+	w.noteTrial(n)
 	if w.out.JSON {
 		if err := w.out.Print(n); err != nil {
 			return fail(fmt.Errorf("writing to stdout: %w", err))

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"iter"
 	"regexp"
 	"slices"
 	"strconv"
@@ -14,6 +15,7 @@ import (
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/internal/phrase"
 	"callboard/internal/safetext"
+	"callboard/subscribe/protocol"
 )
 
 // NotificationPrinter prints notifications, one a line.
@@ -69,7 +71,7 @@ func (n *NotificationPrinter) Line(e *callboard.Notification) string {
 		}
 		if len(s.Values) > 0 {
 			selected = true
-			fields = append(fields, n.Values(s.Values, 0)...)
+			fields = append(fields, n.Values(s.Values)...)
 		}
 	}
 	if !selected {
@@ -107,7 +109,44 @@ func (n *NotificationPrinter) reading(e *callboard.Notification) (fields []strin
 			}
 		}
 	}
-	return slices.Concat(fields, n.Values(e.Reading, shownValues), n.corrections(e.Reading))
+	return append(fields, n.summary(e.Reading)...)
+}
+
+// summary lists a reading's first scalars that are not dull, and then its corrections.
+func (n *NotificationPrinter) summary(reading []byte) []string {
+	fields := make([]string, 0, shownValues)
+	isScan := bytes.HasPrefix(reading, []byte(`{"ranges":`))
+	if isScan {
+		reading = withoutBeams(reading)
+	}
+	var found corrections
+	isValid := protocol.Members(reading, func(name string, value []byte) {
+		found.read(name, value)
+		isScalar := value[0] != '[' && value[0] != '{'
+		isDull := slices.Contains(dull, name) || isScan && slices.Contains(dullOfRanges, name)
+		if isScalar && !isDull && len(fields) < shownValues {
+			fields = append(fields, n.quotedField(name, value))
+		}
+	})
+	if !isValid || found.hasWrongType {
+		return fields
+	}
+	return n.appendCorrections(fields, &found, isScan)
+}
+
+// withoutBeams drops the lists of numbers that a scan begins with. A line does not show them,
+// and parsing them would take most of its time.
+func withoutBeams(scan []byte) []byte {
+	members := scan[1:]
+	for _, start := range []string{`"ranges":[`, `"intensities":[`} {
+		if !bytes.HasPrefix(members, []byte(start)) {
+			break
+		}
+		if _, rest, hasMore := bytes.Cut(members, []byte("],")); hasMore {
+			members = rest
+		}
+	}
+	return slices.Concat(scan[:1], members)
 }
 
 // fitFields puts fields, which may be coloured, on a line of so many characters
@@ -147,81 +186,100 @@ var dull = []string{"time", "index", "angle_min", "angle_max", "resolution", "ma
 // dullOfRanges are dull values of readings that are ranges before all.
 var dullOfRanges = []string{"count", "max", "invalid", "direction"}
 
-// Values lists an object's values as name=value, in their order: all of them,
-// or the first most numbers, words and truths that are not dull.
-func (n *NotificationPrinter) Values(object []byte, most int) []string {
+// Values lists an object's values as name=value, in their order.
+func (n *NotificationPrinter) Values(object []byte) []string {
 	var fields []string
-	ranges := bytes.HasPrefix(object, []byte(`{"ranges":`))
 	for name, value := range Members(object) {
-		if most > 0 {
-			if len(fields) == most {
-				break
-			}
-			if slices.Contains(dull, name) || ranges && slices.Contains(dullOfRanges, name) || len(value) == 0 || value[0] == '[' || value[0] == '{' {
-				continue
-			}
-		}
-		if strings.ContainsAny(name, " \t") {
-			name = strconv.Quote(name)
-		}
-		fields = append(fields, n.field(name, value))
+		fields = append(fields, n.quotedField(name, value))
 	}
 	return fields
 }
 
-// corrections lists the values of a reading that are shown only when they add
+// quotedField is like field, but quotes a name that contains a blank.
+func (n *NotificationPrinter) quotedField(name string, value []byte) string {
+	if strings.ContainsAny(name, " \t") {
+		name = strconv.Quote(name)
+	}
+	return n.field(name, value)
+}
+
+// corrections are the values of a reading that are shown only when they add
 // something: the direction of a turned scanner, invalid ranges, and a pose that
 // differs from odometry.
-func (n *NotificationPrinter) corrections(reading []byte) (fields []string) {
-	var r struct {
-		Bearing, Invalid float64
-		Direction        *float64
-		Pose             *struct{ X, Y, Yaw float64 }
+type corrections struct {
+	bearing      float64
+	invalid      float64
+	direction    float64
+	hasDirection bool
+	pose         *struct{ X, Y, Yaw float64 }
+	hasWrongType bool
+}
+
+// read decodes a member of a reading if it is one of the corrections.
+func (c *corrections) read(name string, value []byte) {
+	switch {
+	case strings.EqualFold(name, "bearing"):
+		c.bearing, _ = c.parseNumber(value)
+	case strings.EqualFold(name, "invalid"):
+		c.invalid, _ = c.parseNumber(value)
+	case strings.EqualFold(name, "direction"):
+		c.direction, c.hasDirection = c.parseNumber(value)
+	case strings.EqualFold(name, "pose"):
+		if json.Unmarshal(value, &c.pose) != nil {
+			c.hasWrongType = true
+		}
 	}
-	if json.Unmarshal(reading, &r) != nil {
-		return nil
+}
+
+// parseNumber reports false for null, and for a value of another type.
+func (c *corrections) parseNumber(value []byte) (float64, bool) {
+	if string(value) == "null" {
+		return 0, false
 	}
+	number, err := strconv.ParseFloat(string(value), 64)
+	if err != nil {
+		c.hasWrongType = true
+	}
+	return number, err == nil
+}
+
+func (n *NotificationPrinter) appendCorrections(fields []string, c *corrections, isScan bool) []string {
 	add := func(name string, v float64) { fields = append(fields, n.Dim(name+"=")+phrase.Number(v)) }
-	if bytes.HasPrefix(reading, []byte(`{"ranges":`)) {
-		if r.Direction != nil && phrase.Number(*r.Direction) != phrase.Number(r.Bearing) {
-			add("direction", *r.Direction)
-		}
-		if r.Invalid > 0 {
-			add("invalid", r.Invalid)
-		}
+	isTurned := c.hasDirection && c.direction != c.bearing && phrase.Number(c.direction) != phrase.Number(c.bearing)
+	if isScan && isTurned {
+		add("direction", c.direction)
 	}
-	if r.Pose != nil {
-		add("pose.x", r.Pose.X)
-		add("pose.y", r.Pose.Y)
-		add("pose.yaw", r.Pose.Yaw)
+	if isScan && c.invalid > 0 {
+		add("invalid", c.invalid)
+	}
+	if c.pose != nil {
+		add("pose.x", c.pose.X)
+		add("pose.y", c.pose.Y)
+		add("pose.yaw", c.pose.Yaw)
 	}
 	return fields
 }
 
-// Members walks a JSON object in its order.
-func Members(object []byte) func(yield func(string, []byte) bool) {
+// Members walks a JSON object in its order. The values are parts of object, not copies.
+func Members(object []byte) iter.Seq2[string, []byte] {
 	return func(yield func(string, []byte) bool) {
-		d := json.NewDecoder(bytes.NewReader(object))
-		if t, err := d.Token(); err != nil || t != json.Delim('{') {
-			return
-		}
-		for d.More() {
-			t, err := d.Token()
-			if err != nil {
-				return
+		wantsMore := true
+		protocol.Members(object, func(name string, value []byte) {
+			if wantsMore {
+				wantsMore = yield(name, value)
 			}
-			name, _ := t.(string)
-			var value json.RawMessage
-			if d.Decode(&value) != nil || !yield(name, value) {
-				return
-			}
-		}
+		})
 	}
 }
 
 // short words a JSON value for a line: numbers with three decimals at most,
 // of lists the first values.
 func short(value []byte) string {
+	if value[0] == '-' || '0' <= value[0] && value[0] <= '9' {
+		if number, err := strconv.ParseFloat(string(value), 64); err == nil {
+			return phrase.Number(number)
+		}
+	}
 	var v any
 	if json.Unmarshal(value, &v) != nil {
 		return string(value)

@@ -3,6 +3,7 @@ package cmdutil
 import (
 	"context"
 	"io"
+	"io/fs"
 	"log/slog"
 	"os"
 	"os/exec"
@@ -24,6 +25,7 @@ type Env struct {
 	Stderr io.Writer
 	Getenv func(string) string
 	Host   simulatedHost // nil: the operating system
+	Page   fs.FS         // the web UI that brokers serve; nil: none
 
 	Reading atomic.Bool // it only reads: it may end at once
 	Reloads atomic.Bool // the command handles SIGHUP itself

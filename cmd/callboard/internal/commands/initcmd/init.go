@@ -42,10 +42,12 @@ Given host names, it also writes certificates and a token, and uses only the por
 With --instances, it writes N copies of --player-cfg to DIR, on ports from --player-port
 upward, with the files of one broker or of --brokers. The script DIR/start runs them all
 until Ctrl-C, with player if that is installed, or else with callboard sim. The names
-of robots and worlds start with i1-, i2- and so on.
+of robots and worlds start with i1-, i2- and so on. With several --player-cfg or with
+--vary, it writes N copies of each combination. Their recordings keep the values.
 
 With --world, it writes a Player configuration instead (default WORLD.cfg), which serves
-all robots of a Stage world, from --player-port upward.
+all robots of a Stage world, from --player-port upward. It leaves out the sensors that
+a ctrl plug-in may claim, and names them.
 
 With --plan, it turns a floor plan into a world with robots, rules and a controller, in
 the folder DIR (default: the plan's name). The plan is a PNG, JPEG or PGM picture, which
@@ -71,6 +73,7 @@ needs --scale, or the YAML file of a ROS map. No file is overwritten.`,
 			&cli.StringFlag{Name: "world", Usage: "write a Player configuration for the Stage world `FILE.world`, or for that of a .cfg"},
 			cmdports.PlayerPortFlag(" (with --world, --plan or --instances; default 6665)"),
 			&cli.GenericFlag{Name: "instances", Value: cmdutil.Count(), Usage: "write `N` copies of --player-cfg, and a script that runs them"},
+			cmdutil.Repeated("vary", "with --instances, replace ${NAME} in the .cfg, world and included files\nby each value of `NAME=LIST` (repeatable)"),
 			&cli.StringFlag{Name: "brokers", Usage: "write a network of brokers: `N|HOST,...` is their number on this machine, or their hosts"},
 			&cli.BoolFlag{Name: "force", Usage: "overwrite an existing file"},
 		}, floorPlanFlags()...),
@@ -81,6 +84,9 @@ needs --scale, or the YAML file of a ROS map. No file is overwritten.`,
 			}
 			if c.IsSet("instances") {
 				return initInstances(env, c, args)
+			}
+			if c.IsSet("vary") {
+				return cmdutil.Usagef("--vary needs --instances N, the number of copies of each combination")
 			}
 			if c.IsSet("plan") {
 				return initFromFloorPlan(env, c, args)

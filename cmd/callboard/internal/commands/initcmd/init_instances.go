@@ -18,6 +18,7 @@ import (
 	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/internal/phrase"
 	"callboard/internal/problem"
+	"callboard/player/playercfg"
 
 	"github.com/urfave/cli/v2"
 )
@@ -28,24 +29,11 @@ func initInstances(env *cmdutil.Env, c *cli.Context, args []string) error {
 	if err != nil {
 		return err
 	}
-	original, err := instanceOriginal(c)
+	read, err := readVariants(env, c, plan)
 	if err != nil {
 		return err
 	}
-	original.Prefix = instances.Name(0) + "-"
-	first, err := cmdconfig.Resolve(env, scenario.Inputs{Flags: func(c *config.Config) {
-		c.Broker.ID = "init" // the host name need not be a valid one
-		c.Players = []config.Player{original}
-		c.Broker.Listen = "127.0.0.1:0" // the layout checks the ports
-		c.Gateway.Listen = plan.Gateway
-	}})
-	if err != nil {
-		return err
-	}
-	plan.Robots = len(first.Config.RobotNames())
-	if plan.Source, err = instances.Read(scenario.ReadFile, original.CFG); err != nil {
-		return err
-	}
+	plan.Variants = read.all
 	layout, err := instances.New(plan)
 	if err != nil {
 		return cmdutil.Usagef("%v", err)
@@ -54,23 +42,28 @@ func initInstances(env *cmdutil.Env, c *cli.Context, args []string) error {
 	if err != nil {
 		return err
 	}
-	files := append(layout.PlayerFiles(), brokerFiles...)
+	files, err := layout.PlayerFiles()
+	if err != nil {
+		return err
+	}
+	files = append(files, brokerFiles...)
 	files = append(files, layout.Script(absoluteCommand(env.CommandName()), problem.ShellWord))
 	for _, file := range files {
 		path := filepath.Join(plan.Folder, file.Name)
-		if slices.ContainsFunc(plan.Source.Files(), func(source string) bool { return cmdutil.SameFile(source, path) }) {
+		if read.hasRead(path) {
 			return fmt.Errorf("%s would be replaced by its own copy; choose another folder", path)
 		}
 	}
 	if err := writeFolder(env, c, plan.Folder, files); err != nil {
 		return err
 	}
-	describeInstances(env, plan, layout, first.Config)
+	describeInstances(env, plan, layout, read.first)
+	_ = env.Problems(env.Fresh(read.unseeded)) // only warnings
 	suggestInstanceCommands(env, plan)
 	return nil
 }
 
-// instanceFlags reads the folder and all flags but --player-cfg.
+// instanceFlags reads the folder and all flags but --player-cfg and --vary.
 func instanceFlags(c *cli.Context, args []string) (plan instances.Config, err error) {
 	for _, flag := range []string{"world", "plan", "player", "ros"} {
 		if c.IsSet(flag) {
@@ -89,7 +82,8 @@ func instanceFlags(c *cli.Context, args []string) (plan instances.Config, err er
 	}
 	brokers, err := strconv.Atoi(cmp.Or(c.String("brokers"), "1"))
 	if err != nil {
-		return plan, cmdutil.Usagef("--brokers %q: expected a number with --instances, because the start script runs everything on this machine", c.String("brokers"))
+		return plan, cmdutil.Usagef("--brokers %q: expected a number with --instances, because the start script runs everything on this machine; "+
+			"for several hosts, leave out --brokers here, and then run init DIR --brokers HOST,HOST with a --player-cfg NAME=FILE for each instance", c.String("brokers"))
 	}
 	network, err := netplan.NewLocal(brokers, c.String("listen"))
 	if err != nil {
@@ -98,41 +92,43 @@ func instanceFlags(c *cli.Context, args []string) (plan instances.Config, err er
 	return instances.Config{Folder: args[0], Count: cmdconfig.InstanceCount(c), FirstPort: firstPort, Gateway: c.String("gateway"), Network: network}, nil
 }
 
-// instanceOriginal returns the Player configuration to copy.
-func instanceOriginal(c *cli.Context) (config.Player, error) {
-	players, err := cmdconfig.PlayerCfgFlags(c)
-	switch {
-	case err != nil:
-		return config.Player{}, err
-	case len(players) != 1:
-		return config.Player{}, cmdutil.Usagef("--instances needs exactly one --player-cfg FILE.cfg; callboard worlds export cave writes an example")
-	case players[0].Prefix != "" || players[0].Address != "":
-		return config.Player{}, cmdutil.Usagef("--instances chooses the names and addresses; expected --player-cfg %s, and --player-port for the first port", cmdutil.ShellPath(players[0].CFG))
-	}
-	return players[0], nil
-}
-
 // describeInstances prints the names and ports. first is the configuration of the first instance.
 func describeInstances(env *cmdutil.Env, plan instances.Config, layout *instances.Layout, first *config.Config) {
-	env.Say(env.Stderr, "\n%s with %s each. The first has the world %s and the robot %s.",
-		phrase.Plural(plan.Count, "instance"), phrase.Plural(plan.Robots, "robot"), first.Players[0].World, first.RobotNames()[0])
+	count := phrase.Plural(len(layout.Instances), "instance")
+	if len(plan.Variants) == 1 {
+		count += " with " + phrase.Plural(plan.Variants[0].Robots, "robot") + " each"
+	}
+	env.Say(env.Stderr, "\n%s. The first has the world %s and the robot %s.", count, first.Players[0].World, first.RobotNames()[0])
+	for copies := range slices.Chunk(layout.Instances, plan.Count) {
+		if parameters := copies[0].Source.Parameters; len(parameters) > 0 {
+			env.Say(env.Stderr, "  %s: %s, with %s", nameRange(copies), scenario.FormatValues(parameters), phrase.Plural(copies[0].Robots, "robot"))
+		}
+	}
 	for i, share := range layout.Shares {
 		broker := plan.Network.Brokers[i]
-		lowest := share.Instances[0]
-		highest := share.Instances[len(share.Instances)-1]
-		names := strings.Join(slices.Compact([]string{lowest.Name, highest.Name}), " to ")
-		line := fmt.Sprintf("  %s at %s reads %s, from Player port %d", broker.ID, broker.URL, names, lowest.Ports.First)
+		line := fmt.Sprintf("  %s at %s reads %s, from Player port %d", broker.ID, broker.URL, nameRange(share.Instances), share.Instances[0].Ports.First)
 		if share.Gateway.First != 0 {
 			line += "; its gateway has " + share.Gateway.String()
 		}
 		env.Say(env.Stderr, "%s", line)
 	}
-	for _, address := range plan.Source.External() {
-		env.Say(env.Stderr, "%s: warning: %s is on another server, at %s:%d, so all instances share it", address.Pos, address, cmp.Or(address.Host, "localhost"), address.Port)
+	warned := map[playercfg.Address]bool{}
+	for _, variant := range plan.Variants {
+		for _, address := range variant.Source.External() {
+			if !warned[address] {
+				env.Say(env.Stderr, "%s: warning: %s is on another server, at %s:%d, so all instances share it", address.Pos, address, cmp.Or(address.Host, "localhost"), address.Port)
+			}
+			warned[address] = true
+		}
 	}
-	if !plan.Source.HasWindow() {
+	if slices.ContainsFunc(plan.Variants, func(v instances.Variant) bool { return !v.Source.HasWindow() }) {
 		env.Say(env.Stderr, "warning: Stage without a window (usegui 0) ignores real time, so timed motions drive too far; use usegui 1, and xvfb-run to hide the windows")
 	}
+}
+
+// nameRange returns text such as "i1 to i4".
+func nameRange(all []instances.Instance) string {
+	return strings.Join(slices.Compact([]string{all[0].Name, all[len(all)-1].Name}), " to ")
 }
 
 func suggestInstanceCommands(env *cmdutil.Env, plan instances.Config) {

@@ -95,11 +95,11 @@ func writeFolder(env *cmdutil.Env, c *cli.Context, folder string, files []netpla
 			return err
 		}
 	}
-	if err := os.MkdirAll(folder, 0o755); err != nil {
-		return fmt.Errorf("creating the folder: %w", err)
-	}
 	for _, file := range files {
 		path := filepath.Join(folder, file.Name)
+		if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+			return fmt.Errorf("creating the folder: %w", err)
+		}
 		if err := recreateFile(path, file.Content, file.Mode); err != nil {
 			return fmt.Errorf("writing the network's files: %w", err)
 		}

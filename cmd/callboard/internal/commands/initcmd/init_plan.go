@@ -186,7 +186,7 @@ func suggestWorldCommands(env *cmdutil.Env, dir, world string, robots int) {
 	command := absoluteCommand(env.CommandName())
 	common := cmdutil.ShellPath(world) + " --config rules.toml --controller 'python3 controller.py'"
 	env.Say(env.Stderr, `
-Install the Python library (Python 3.10 or later):
+Install the Python library (Python 3.15 or later):
   cd %[1]s
   python3 -m venv venv && . venv/bin/activate
   %[2]s library python && pip install ./callboard-python

@@ -52,8 +52,11 @@ func initFromWorld(env *cmdutil.Env, c *cli.Context, args []string) error {
 	if !given {
 		firstPort = stagecfg.DefaultPort
 	}
-	text, err := stagecfg.Generate(world, filepath.ToSlash(worldPath), firstPort)
+	text, omitted, err := stagecfg.Generate(world, filepath.ToSlash(worldPath), firstPort)
 	if err != nil {
+		return err
+	}
+	if err := env.Problems(omitted); err != nil {
 		return err
 	}
 	if err := os.WriteFile(file, text, 0o644); err != nil {

@@ -13,6 +13,7 @@ import (
 	"callboard/clients/js"
 	"callboard/clients/python"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
+	"callboard/cmd/callboard/internal/commands/initcmd/golibrary"
 	"callboard/internal/newfiles"
 	"callboard/internal/problem"
 
@@ -21,14 +22,19 @@ import (
 
 // clientLibrary is a library whose source is built into the program.
 type clientLibrary struct {
-	source   fs.FS
+	files    func() ([]newfiles.File, error)
 	nextStep func(folder string) string
 }
 
 var clientLibraries = map[string]clientLibrary{
-	"python":     {source: python.Package, nextStep: installWith("pip")},
-	"javascript": {source: js.Package, nextStep: installWith("npm")},
-	"cpp":        {source: cpp.Package, nextStep: addToCMake},
+	"python":     {files: filesOf(python.Package), nextStep: installWith("pip")},
+	"javascript": {files: filesOf(js.Package), nextStep: installWith("npm")},
+	"cpp":        {files: filesOf(cpp.Package), nextStep: addToCMake},
+	"go":         {files: golibrary.Files, nextStep: addToGoModule},
+}
+
+func filesOf(source fs.FS) func() ([]newfiles.File, error) {
+	return func() ([]newfiles.File, error) { return newfiles.Collect(source) }
 }
 
 func installWith(tool string) func(string) string {
@@ -43,18 +49,23 @@ func addToCMake(folder string) string {
 	return `In CMakeLists.txt, call add_subdirectory("` + escaped + `" callboard) and link to callboard::callboard`
 }
 
+func addToGoModule(folder string) string {
+	return "Add it to your module with: go mod edit -replace callboard=" + problem.ShellWord(folder) + " && go get callboard/clients/go"
+}
+
 // Library returns the library command.
 func Library(env *cmdutil.Env) cmdutil.Command {
 	return cmdutil.Command{
-		Name: "library", Summary: "write the Python, JavaScript or C++ client library to a folder", Args: "python|javascript|cpp [DIR]",
-		About: `Writes the client library of this version to DIR (default callboard-python,
-callboard-javascript or callboard-cpp), and prints the folder's path. Use it from
-there with pip, npm or CMake. Files are never overwritten: if one exists with
-different content, the command fails and writes nothing.`,
+		Name: "library", Summary: "write the Python, JavaScript, Go or C++ client library to a folder", Args: "python|javascript|go|cpp [DIR]",
+		About: `Writes the client library of this version to DIR (default callboard-LANGUAGE),
+and prints the folder's path and how to use it with pip, npm, go or CMake. Files
+are never overwritten: if one exists with different content, the command fails
+and writes nothing. To upgrade, delete the folder first.`,
 		Examples: []string{
 			"callboard library python && pip install ./callboard-python",
 			"callboard library javascript && npm install ./callboard-javascript",
-			"callboard library cpp vendor/callboard",
+			"callboard library go",
+			"callboard library cpp third_party/callboard",
 		},
 		Words: func(before []string) []string {
 			if len(before) == 0 {
@@ -67,13 +78,13 @@ different content, the command fails and writes nothing.`,
 }
 
 func exportLibrary(_ context.Context, env *cmdutil.Env, c *cli.Context) error {
-	args, err := cmdutil.Arguments(c, 1, 2, "python, javascript or cpp")
+	args, err := cmdutil.Arguments(c, 1, 2, "python, javascript, go or cpp")
 	if err != nil {
 		return err
 	}
 	library, ok := clientLibraries[args[0]]
 	if !ok {
-		return cmdutil.Usagef("unknown library %q: expected python, javascript or cpp", args[0])
+		return cmdutil.Usagef("unknown library %q: expected python, javascript, go or cpp", args[0])
 	}
 	dir := "callboard-" + args[0]
 	if len(args) == 2 {
@@ -82,7 +93,7 @@ func exportLibrary(_ context.Context, env *cmdutil.Env, c *cli.Context) error {
 	if dir == "" {
 		return cmdutil.Usagef("DIR is empty; expected the name of a folder")
 	}
-	files, err := newfiles.Collect(library.source)
+	files, err := library.files()
 	if err != nil {
 		return err
 	}

@@ -51,6 +51,7 @@ type querier struct {
 	wide         bool
 	perFile      bool
 	perWorld     bool
+	parameters   storedParameters
 	onlySelects  bool // there is no CONDITION, but --select
 	warmUp       time.Duration
 	measures     *queryMeasures // nil without --measure and --per-robot
@@ -108,6 +109,9 @@ func (q *querier) run(ctx context.Context, files []string) error {
 		return err
 	}
 	q.several = len(q.files) > 1 || q.perFile
+	if q.perWorld || q.measures != nil {
+		q.readParameters()
+	}
 	q.noteGrouping(all)
 	ranged, err := q.resolveRanges(ctx, all)
 	if err != nil {
@@ -148,7 +152,7 @@ func (q *querier) search(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	q.worlds = &worldTimes{files: filesOf(q.current), first: first}
+	q.worlds = newWorldTimes(q.current, first)
 	if err := q.compile(ctx); err != nil {
 		return err
 	}
@@ -183,7 +187,7 @@ func (q *querier) search(ctx context.Context) error {
 	}
 	if q.measures != nil {
 		q.measures.motions = reportedMotions{}
-		c.Sink = q.measures.motions.follow(q.current, c.Sink)
+		c.Sink = q.measures.motions.follow(q.current, q.isSimulated() && !q.from.Set, c.Sink)
 	}
 	s, err := search.New(c)
 	if err != nil {
@@ -235,7 +239,7 @@ func (q *querier) search(ctx context.Context) error {
 	default:
 		err = q.printVerdicts(ctx, parts, states)
 	}
-	return cmp.Or(err, q.warnOfUnusedRules(result))
+	return cmp.Or(err, q.warnOfLeadIns(ctx, result.Verdict.Rules), q.warnOfUnusedRules(result))
 }
 
 // applyDamage corrects the verdicts of a run and its parts for what its files lack.

@@ -36,7 +36,7 @@ reported on stderr, and the search continues.
 Multiple files are merged by timestamp. If two cover the same time of one robot, each
 is searched by itself, and results name the file; --per-file does that for any files.
 NAME=FILE renames the robot in a file, or adds the prefix NAME- if the file has several
-robots. Each trial, such as a restart of Stage, has its own verdicts and rows.
+robots. Each trial, from a reset or a restart of Stage, has its own verdicts and rows.
 --from and --to only limit what is reported.
 
 Without --select, --csv prints the latest values of each interface in the condition.
@@ -52,7 +52,8 @@ and exits with status 1 unless all pass. With a CONDITION, rules are not evaluat
 
 --measure and --per-robot also take the place of CONDITION, and print what run does:
 one row for each run, or for each run and robot. --per-world divides a run's row and
-verdicts by world.
+verdicts by world. With --summary, the rows or verdicts of all trials become a pass rate
+and means, with confidence intervals.
 
 Run callboard help conditions for the condition language.`,
 		Examples: []string{
@@ -100,7 +101,7 @@ Run callboard help conditions for the condition language.`,
 		Run: func(ctx context.Context, c *cli.Context) error {
 			args := c.Args().Slice()
 			hasRuleFlags := c.IsSet("never") || c.IsSet("eventually")
-			measures := c.IsSet("measure") || c.Bool("per-robot")
+			measures := c.IsSet("measure") || c.Bool("per-robot") || hasRuleFlags && c.Bool("summary")
 			onlySelects := c.IsSet("select") && !hasRuleFlags && !measures && lastIsFile(args)
 			judges := hasRuleFlags || len(cmdconfig.ConfigFiles(c)) > 0 && endsWithFile(args) && !onlySelects
 			if err := filesAndCondition(args); err != nil && !judges && !measures && !onlySelects {
@@ -131,6 +132,7 @@ Run callboard help conditions for the condition language.`,
 				if err := q.askMeasures(c); err != nil {
 					return err
 				}
+				q.summary = false // the measures have their own
 			}
 			if warmUp.Given && !c.IsSet("measure") {
 				return cmdresults.ErrWarmUpWithoutMeasure()

@@ -55,7 +55,7 @@ var limitColumns = []string{"from", "to", "state", "cause"}
 
 // printLimits prints when each limit would have acted. JSON has that among the rules.
 // With a goal, CSV has a last column for its time.
-func (q *querier) printLimits(rules []experiment.RuleResult, hasGoal bool, world string) {
+func (q *querier) printLimits(rules []experiment.RuleResult, hasGoal bool, part judgedPart) {
 	t := &cmdutil.Table{Headings: q.withFile(q.several, "FILE", "LIMIT", "ROBOT", "FROM", "TO", "DURATION", "STATE"), Right: cmdutil.Numbers(2, 3, 4)}
 	var totals []string
 	rows := 0
@@ -64,8 +64,8 @@ func (q *querier) printLimits(rules []experiment.RuleResult, hasGoal bool, world
 			continue
 		}
 		total := fmt.Sprintf("limit %s would have acted %s", rule.Name, cmdresults.LimitText(*rule.Limit))
-		if world != "" {
-			total += " in world " + safetext.Line(world)
+		if part.world != "" {
+			total += " in world " + safetext.Line(part.world)
 		}
 		if q.hasTrials {
 			total += " in trial " + q.trialCell()
@@ -79,7 +79,7 @@ func (q *querier) printLimits(rules []experiment.RuleResult, hasGoal bool, world
 				if hasGoal {
 					cells = append(cells, "")
 				}
-				q.csvRow(q.withTrial(q.withWorld(cells, world), q.trialCell())...)
+				q.csvRow(q.withParameters(q.withTrial(q.withWorld(cells, part.world), q.trialCell()), part.parameters)...)
 				continue
 			}
 			if state == limiting.Held { // for people, only a hold or a latch holds a robot

@@ -22,12 +22,13 @@ import (
 // queryMeasures is the state of --measure and --per-robot. The rows wait for the last file, since
 // each recording may add parameters to the columns.
 type queryMeasures struct {
-	asked    []judge.Measure
-	perRobot bool
-	rules    []judge.Rule
-	motions  reportedMotions // of the run that is being searched
-	rows     []measuredRow
-	verdicts []string // a line for each rule and run
+	asked     []judge.Measure
+	perRobot  bool
+	isSummary bool // --summary
+	rules     []judge.Rule
+	motions   reportedMotions // of the run that is being searched
+	rows      []measuredRow
+	verdicts  []string // a line for each rule and run
 }
 
 // measuredRow is a run, or a robot in it.
@@ -56,16 +57,27 @@ const (
 	fromReadings  = "readings"
 )
 
+// measureFlagsOf names the flags that have asked for rows of measures.
+func measureFlagsOf(c *cli.Context) string {
+	if c.IsSet("measure") || c.Bool("per-robot") {
+		return "--measure or --per-robot"
+	}
+	return "--summary of rules"
+}
+
 // askMeasures takes the flags --measure and --per-robot.
 func (q *querier) askMeasures(c *cli.Context) error {
 	if c.IsSet("device") {
-		return cmdutil.Usagef("--device cannot be combined with --measure or --per-robot")
+		return cmdutil.Usagef("--device cannot be combined with %s", measureFlagsOf(c))
 	}
 	if c.IsSet("for") && !c.IsSet("never") && !c.IsSet("eventually") {
 		return cmdutil.Usagef("--for needs --never or --eventually; it does not apply to a measure")
 	}
+	if cmdutil.Quick && q.summary {
+		return fmt.Errorf("--summary of measures is %w", cmdutil.ErrLeftOut)
+	}
 	asked, err := cmdresults.MeasureFlags(c)
-	q.measures = &queryMeasures{asked: asked, perRobot: c.Bool("per-robot")}
+	q.measures = &queryMeasures{asked: asked, perRobot: c.Bool("per-robot"), isSummary: q.summary}
 	return err
 }
 
@@ -139,20 +151,28 @@ func (q *querier) addRows(ctx context.Context, part judgedPart, identity recorde
 	if total.Distance != nil {
 		*total.Distance = experiment.Millimetres(*total.Distance)
 	}
+	rules, err := q.ruleResults(ctx, *v, states)
 	if m.perRobot {
 		experiment.SortRobots(robots)
+		isSimulated := q.isSimulated()
 		for _, robot := range robots {
-			m.rows = append(m.rows, measuredRow{recordedRun: identity.inWorld(worlds[robot.Robot]), RobotResult: robot})
+			world := worlds[robot.Robot]
+			start := q.warmUpStart(q.worlds.start(ctx, world), isSimulated)
+			identity.File = q.current.FirstFileOf(robot.Robot)
+			m.rows = append(m.rows, measuredRow{q.inWorld(identity, part, world), robot, robotArrivals(rules, v, robot, start)})
 		}
-		return nil
+		return err
 	}
-	rules, err := q.ruleResults(ctx, *v, states)
-	m.rows = append(m.rows, measuredRow{identity.inWorld(onlyWorld(measured)), total, rules})
+	identity.File = q.current.FirstFileOf(slices.Collect(maps.Keys(worlds))...)
+	m.rows = append(m.rows, measuredRow{q.inWorld(identity, part, onlyWorld(measured)), total, rules})
 	return err
 }
 
 // inWorld returns the identity of a row whose robots are all in one world, or else in "".
-func (r recordedRun) inWorld(world string) recordedRun {
+func (q *querier) inWorld(r recordedRun, part judgedPart, world string) recordedRun {
+	if r.Parameters = part.parameters; r.Parameters == nil {
+		r.Parameters = q.parametersOf(world)
+	}
 	if r.namesRobotsWorld && world != "" {
 		r.World = world
 	}
@@ -175,7 +195,7 @@ func (q *querier) outcomeOf(v *judge.Verdict) judge.Outcome {
 // identifyRun returns what the rows of the current run share, and the motion of each robot that has
 // one. The simulator's counts apply only to the whole recording.
 func (q *querier) identifyRun() (recordedRun, map[string]reportedMotion) {
-	identity := recordedRun{File: q.current.Name(), Trial: q.trialNumber(), World: q.scenario.Name, Parameters: map[string]any{}, Source: fromReadings}
+	identity := recordedRun{Trial: q.trialNumber(), World: q.scenario.Name, Source: fromReadings}
 	trial, err := recordedTrial(q.current)
 	if err != nil {
 		q.warn(fmt.Sprintf("the seed and parameters are unknown: %v", err))
@@ -183,7 +203,6 @@ func (q *querier) identifyRun() (recordedRun, map[string]reportedMotion) {
 	if trial != nil {
 		identity.World = trial.World
 		identity.Seed = &trial.Seed
-		maps.Copy(identity.Parameters, trial.Parameters)
 	}
 	motions := map[string]reportedMotion{}
 	if trial != nil && !q.from.Set && !q.to.Set {
@@ -213,10 +232,10 @@ func (q *querier) noteRules(part judgedPart) {
 	for i := range v.Rules {
 		rule := &v.Rules[i]
 		m.rules = append(m.rules, rule.Rule)
-		if rule.Outcome == judge.Pass && (q.json || q.csv) {
+		if rule.Outcome == judge.Pass && (q.json || q.csv || m.isSummary) {
 			continue
 		}
-		for _, row := range q.ruleRowsIn(part.world, rule) {
+		for _, row := range q.ruleRowsIn(part, rule) {
 			m.verdicts = append(m.verdicts, safetext.Line(row.line(rule.Coverage)))
 		}
 	}
@@ -245,6 +264,26 @@ func (q *querier) warn(text string) {
 func (q *querier) printMeasured() error {
 	m := q.measures
 	out := cmdresults.NewResultRows(q.env, q.json, q.csv)
+	printRows := q.printRows
+	if m.isSummary {
+		printRows = q.printStatistics
+	}
+	if err := printRows(out); err != nil {
+		return err
+	}
+	notes := q.env.Stderr
+	if out.IsTable() && len(m.verdicts) > 0 {
+		notes = q.env.Stdout
+		fmt.Fprintln(notes)
+	}
+	for _, line := range m.verdicts {
+		fmt.Fprintln(notes, line)
+	}
+	return nil
+}
+
+func (q *querier) printRows(out *cmdresults.ResultRows) error {
+	m := q.measures
 	parameters := m.parameterNames()
 	for _, row := range m.rows {
 		cells := row.identityCells(parameters, out.IsTable(), q.apart && q.several, q.perWorld)
@@ -264,18 +303,7 @@ func (q *querier) printMeasured() error {
 			return err
 		}
 	}
-	if err := out.End(nil); err != nil {
-		return err
-	}
-	notes := q.env.Stderr
-	if out.IsTable() && len(m.verdicts) > 0 {
-		notes = q.env.Stdout
-		fmt.Fprintln(notes)
-	}
-	for _, line := range m.verdicts {
-		fmt.Fprintln(notes, line)
-	}
-	return nil
+	return out.End(nil)
 }
 
 // parameterNames returns the parameters of all rows, the team first.
@@ -284,12 +312,7 @@ func (m *queryMeasures) parameterNames() []string {
 	for _, row := range m.rows {
 		maps.Copy(all, row.Parameters)
 	}
-	var names []string
-	if _, hasTeam := all[experiment.TeamParameter]; hasTeam {
-		names = append(names, experiment.TeamParameter)
-		delete(all, experiment.TeamParameter)
-	}
-	return append(names, slices.Sorted(maps.Keys(all))...)
+	return sortParameters(all)
 }
 
 // identityCells returns the first columns. A table has only those that tell its rows apart.
@@ -299,13 +322,10 @@ func (r *recordedRun) identityCells(parameters []string, isTable, apart, perWorl
 	}
 	if perWorld || !isTable {
 		cells = append(cells, experiment.Cell{Name: "world", Value: r.World})
+		cells = append(cells, parameterCells(parameters, r.Parameters)...)
 	}
 	if isTable {
 		return cells
-	}
-	for _, name := range parameters {
-		value := experiment.Cell{Value: r.Parameters[name]}.Text()
-		cells = append(cells, experiment.Cell{Name: name, Value: experiment.Setting(value)})
 	}
 	return append(cells,
 		experiment.Cell{Name: "seed", Value: r.Seed},

@@ -3,7 +3,6 @@ package recordingcmd
 import (
 	"bufio"
 	"bytes"
-	"encoding/json"
 	"fmt"
 	"slices"
 	"strconv"
@@ -123,7 +122,7 @@ func (o *queryOutput) write(seq uint64, text []byte) error {
 		}
 	case o.printer.On: // columns grow with what comes
 		var n callboard.Notification
-		if err := json.Unmarshal(append(strconv.AppendUint(append([]byte(nil), o.head...), seq, 10), text...), &n.Notify); err != nil {
+		if err := protocol.Unmarshal(append(strconv.AppendUint(append([]byte(nil), o.head...), seq, 10), text...), &n.Notify); err != nil {
 			return err
 		}
 		fmt.Fprintln(o.out, o.printer.Line(&n))

@@ -8,7 +8,6 @@ import (
 	"callboard/bridge/recording"
 	"callboard/bridge/recording/replay"
 	"callboard/cmd/callboard/internal/recordings/runs"
-	"callboard/cmd/callboard/internal/recordings/timepoint"
 	"callboard/internal/safetext"
 )
 
@@ -36,7 +35,8 @@ func (q *querier) resolveRanges(ctx context.Context, all []runs.Run) (ranged []r
 		if len(all) > 1 {
 			label = run.Name() + ": "
 		}
-		points, note, err := resolveTimes(ctx, q.env, run, q.askedFrom, q.askedTo)
+		find := trialsOf(ctx, q.env, run)
+		points, note, err := find.resolve(q.askedFrom, q.askedTo)
 		if err != nil {
 			return nil, fmt.Errorf("%s%w", label, err)
 		}
@@ -44,7 +44,7 @@ func (q *querier) resolveRanges(ctx context.Context, all []runs.Run) (ranged []r
 			q.env.Say(q.env.Stderr, "callboard query: %s", safetext.Line(label+note))
 		}
 		q.enter(rangedRun{run, points[0], points[1]})
-		trials, err := q.divideTrials(ctx)
+		trials, err := q.divideTrials(find)
 		if err != nil {
 			return nil, err
 		}
@@ -69,29 +69,46 @@ func filesOf(run runs.Run) (files []*recording.File) {
 	return files
 }
 
-// worldTimes finds when the worlds of a run start. It reads whole files only
-// once a second world appears.
+// worldTimes finds when the worlds of a run start. It reads the files only if Divide has not.
 type worldTimes struct {
-	files []*recording.File
+	run   runs.Run
 	first float64 // s, of the run's first message
 
-	mu       sync.Mutex
-	spans    worldSpans
-	complete bool // spans covers the whole files
-	err      error
+	mu    sync.Mutex
+	spans recording.Spans // nil until they are needed
+	err   error
+}
+
+func newWorldTimes(run runs.Run, first float64) *worldTimes {
+	return &worldTimes{run: run, first: first, spans: run.Spans}
+}
+
+// read finds the spans of an undivided run. A world starts with its first message.
+func (w *worldTimes) read(ctx context.Context) {
+	if w.spans != nil {
+		return
+	}
+	w.spans = recording.Spans{}
+	var trials []runs.Run
+	trials, w.err = w.run.Divide(ctx)
+	for _, trial := range trials {
+		for world, span := range trial.Spans {
+			if earlier, isKnown := w.spans[world]; isKnown {
+				span.First = earlier.First
+				span.Last = max(span.Last, earlier.Last)
+			} else if leadIn, hasLeadIn := trial.LeadIns[world]; hasLeadIn {
+				span.First = leadIn.First
+			}
+			w.spans[world] = span
+		}
+	}
 }
 
 // start returns the time of a world's first message, in s. check reports any error.
 func (w *worldTimes) start(ctx context.Context, world string) float64 {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if w.spans == nil {
-		w.spans, w.err = readWorldSpans(ctx, w.files, false)
-	}
-	if _, known := w.spans[world]; !w.complete && (!known || len(w.spans) > 1) {
-		w.complete = true
-		w.spans, w.err = readWorldSpans(ctx, w.files, true)
-	}
+	w.read(ctx)
 	if span, known := w.spans[world]; known {
 		return span.First
 	}
@@ -99,9 +116,9 @@ func (w *worldTimes) start(ctx context.Context, world string) float64 {
 }
 
 // searchedSpans returns the span of each world, after a search whose highest time was last.
-func (w *worldTimes) searchedSpans(last float64) worldSpans {
+func (w *worldTimes) searchedSpans(last float64) recording.Spans {
 	if len(w.spans) < 2 {
-		return worldSpans{"": timepoint.Span{First: w.first, Last: last}}
+		return recording.Spans{"": {First: w.first, Last: last}}
 	}
 	return w.spans
 }
@@ -109,8 +126,8 @@ func (w *worldTimes) searchedSpans(last float64) worldSpans {
 // check follows a search whose highest time was last. It fails if a file could not
 // be read, or if from is past the end of every world.
 func (w *worldTimes) check(ctx context.Context, from replay.Point, last float64) error {
-	if from.Set && w.spans == nil && from.Seconds > last { // a timestamp has needed no world so far
-		w.spans, w.err = readWorldSpans(ctx, w.files, true)
+	if from.Set && from.Seconds > last { // a timestamp has needed no world so far
+		w.read(ctx)
 	}
 	if w.err != nil || !from.Set {
 		return w.err
@@ -125,10 +142,10 @@ func (w *worldTimes) check(ctx context.Context, from replay.Point, last float64)
 	return fmt.Errorf("--from is past the end of the recording, which lasts %.3f s and ends at @%.3f", length, last)
 }
 
-// longestMissingEnd returns the greatest missingEnd of the worlds that the search has met.
+// longestMissingEnd returns the greatest missingEnd of the worlds.
 func (w *worldTimes) longestMissingEnd() (seconds float64) {
 	for world := range w.spans {
-		seconds = max(seconds, missingEnd(w.files, world))
+		seconds = max(seconds, missingEnd(filesOf(w.run), world))
 	}
 	return seconds
 }

@@ -23,9 +23,9 @@ import (
 // askRules makes the rules of the flags.
 func (q *querier) askRules(c *cli.Context, hold time.Duration) error {
 	for _, flag := range []string{"condition", "select", "trigger", "min-interval", "summary", "episodes", "plot"} {
-		if c.IsSet(flag) {
+		if c.IsSet(flag) && (flag != "summary" || q.measures == nil) {
 			if q.measures != nil {
-				return cmdutil.Usagef("--%s cannot be combined with --measure or --per-robot", flag)
+				return cmdutil.Usagef("--%s cannot be combined with %s", flag, measureFlagsOf(c))
 			}
 			if !c.IsSet("never") && !c.IsSet("eventually") {
 				return cmdutil.Usagef("CONDITION missing: --%s does not apply to the rules of --config", flag)
@@ -38,7 +38,7 @@ func (q *querier) askRules(c *cli.Context, hold time.Duration) error {
 	}
 	_, last := namedFile(c.Args().Get(c.NArg() - 1))
 	if _, err := os.Stat(last); err != nil && c.NArg() > 1 {
-		if q.measures != nil {
+		if c.IsSet("measure") || c.Bool("per-robot") {
 			return cmdutil.Usagef("%v; --measure and --per-robot take the place of CONDITION", fileError(last, err))
 		}
 		return cmdutil.Usagef("%v; --never and --eventually take the place of CONDITION", fileError(last, err))
@@ -83,16 +83,17 @@ func (q *querier) rules() ([]judge.Rule, error) {
 
 // RuleRow is a rule that passed or was not tested, or one robot's failure.
 type RuleRow struct {
-	Rule     string        `json:"rule"`
-	Outcome  judge.Outcome `json:"outcome"`
-	Robot    string        `json:"robot,omitempty"`
-	Time     *float64      `json:"time,omitempty"`
-	Message  string        `json:"message,omitempty"` // of an error
-	File     string        `json:"file,omitempty"`    // if there are several
-	World    string        `json:"world,omitempty"`   // with --per-world
-	Trial    int           `json:"trial,omitempty"`   // from 1, if there are several
-	Name     string        `json:"name"`
-	Coverage float64       `json:"coverage"`
+	Rule       string         `json:"rule"`
+	Outcome    judge.Outcome  `json:"outcome"`
+	Robot      string         `json:"robot,omitempty"`
+	Time       *float64       `json:"time,omitempty"`
+	Message    string         `json:"message,omitempty"`    // of an error
+	File       string         `json:"file,omitempty"`       // if there are several
+	World      string         `json:"world,omitempty"`      // with --per-world
+	Parameters map[string]any `json:"parameters,omitempty"` // likewise
+	Trial      int            `json:"trial,omitempty"`      // from 1, if there are several
+	Name       string         `json:"name"`
+	Coverage   float64        `json:"coverage"`
 	// Rules has all rules of a run, in the run's last row. A row of its own would not be one
 	// that programs written for earlier releases can read.
 	Rules []experiment.RuleResult `json:"rules,omitempty"`
@@ -113,17 +114,24 @@ func (row RuleRow) line(coverage judge.Coverage) string {
 	if row.World != "" {
 		line += ", world " + row.World
 	}
+	for _, cell := range parameterCells(sortParameters(row.Parameters), row.Parameters) {
+		line += ", " + cell.Name + "=" + cell.Text()
+	}
 	if row.Trial > 0 {
 		line += fmt.Sprintf(", trial %d", row.Trial)
 	}
 	return line + ")"
 }
 
-// ruleRowsIn is ruleRows for a world of --per-world, or "".
-func (q *querier) ruleRowsIn(world string, r *judge.Result) []RuleRow {
+// ruleRowsIn is ruleRows for a part of the run.
+func (q *querier) ruleRowsIn(part judgedPart, r *judge.Result) []RuleRow {
 	rows := q.ruleRows(r)
 	for i := range rows {
-		rows[i].World = world
+		if namesRun := rows[i].File != "" && rows[i].Robot == ""; namesRun && part.world != "" {
+			rows[i].File = q.current.FirstFileIn(part.world)
+		}
+		rows[i].World = part.world
+		rows[i].Parameters = part.parameters
 	}
 	return rows
 }
@@ -184,11 +192,11 @@ func (q *querier) printVerdict(ctx context.Context, part judgedPart, states *rul
 		if hasGoal {
 			header = append(header, "arrival")
 		}
-		q.csvRow(q.withTrial(q.withWorld(header, "world"), trialColumn)...)
+		q.csvRow(q.withParameterNames(q.withTrial(q.withWorld(header, "world"), trialColumn))...)
 	}
 	q.broken = q.broken || v.Decisive() != nil
 	for i := range v.Rules {
-		rows := q.ruleRowsIn(part.world, &v.Rules[i])
+		rows := q.ruleRowsIn(part, &v.Rules[i])
 		if i == len(v.Rules)-1 {
 			rows[len(rows)-1].Rules, rows[len(rows)-1].Clips = all, q.writtenClips()
 		}
@@ -202,14 +210,14 @@ func (q *querier) printVerdict(ctx context.Context, part judgedPart, states *rul
 				if hasGoal {
 					cells = append(cells, numberCell(all[i].Time))
 				}
-				q.csvRow(q.withTrial(q.withWorld(cells, part.world), q.trialCell())...)
+				q.csvRow(q.withParameters(q.withTrial(q.withWorld(cells, part.world), q.trialCell()), part.parameters)...)
 			default:
 				fmt.Fprintln(q.env.Stdout, safetext.Line(row.line(v.Rules[i].Coverage)))
 			}
 		}
 	}
 	if !q.json {
-		q.printLimits(all, hasGoal, part.world)
+		q.printLimits(all, hasGoal, part)
 		q.printClips()
 	}
 	return err

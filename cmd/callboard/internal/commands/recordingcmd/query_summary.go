@@ -52,7 +52,9 @@ const allRobots = "*"
 func (q *querier) addSummary(r *search.Result) {
 	add := func(id, robot string, c *query.Count) {
 		row := newSummaryRow(id, robot, c)
-		row.File = q.label()
+		if q.label() != "" {
+			row.File = q.current.FirstFileOf(robot)
+		}
 		row.Trial = q.trialNumber()
 		q.summaryRows = append(q.summaryRows, row)
 	}

@@ -4,13 +4,18 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
+	"callboard/bridge/extensions/rules/judge"
+	"callboard/bridge/recording/search"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/recordings/runs"
 	"callboard/cmd/callboard/internal/recordings/timepoint"
+	"callboard/internal/problem"
+	"callboard/internal/safetext"
 	"callboard/subscribe"
 )
 
@@ -25,30 +30,111 @@ func (q *querier) reportsByTrial() bool {
 }
 
 // divideTrials returns those trials of the current run that the query selects.
-func (q *querier) divideTrials(ctx context.Context) ([]runs.Run, error) {
+func (q *querier) divideTrials(find findTrials) ([]runs.Run, error) {
 	if !q.reportsByTrial() {
 		return []runs.Run{q.current}, nil
 	}
-	defer q.env.Progress("scanning", true, func(time.Duration) string { return "for trials" })()
-	trials, err := q.current.Divide(ctx)
+	trials, err := find()
+	for _, trial := range trials {
+		noteLeadIns(q.env, "callboard query: ", trial)
+	}
 	if err != nil || len(trials) < 2 {
 		return trials, err
 	}
 	q.hasTrials = true
-	return q.selectTrials(ctx, trials)
+	if numbers := differingLiveNumbers(trials); numbers != "" {
+		q.env.Say(q.env.Stderr, "callboard query: %s: results number the trials from 1; live, they were %s", safetext.Line(q.current.Name()), safetext.Line(numbers))
+	}
+	return q.selectTrials(trials), nil
+}
+
+// differingLiveNumbers lists the stored numbers of the trials, for each world that was reset and numbered them otherwise.
+func differingLiveNumbers(trials []runs.Run) string {
+	byWorld := map[string][]uint32{}
+	differs := map[string]bool{}
+	for _, trial := range trials {
+		for world, number := range trial.LiveNumbers {
+			byWorld[world] = append(byWorld[world], number)
+			differs[world] = differs[world] || int(number) != trial.Trial
+		}
+	}
+	var lists []string
+	for _, world := range slices.Sorted(maps.Keys(byWorld)) {
+		if !differs[world] || slices.Max(byWorld[world]) == 0 {
+			continue
+		}
+		list := listNumbers(byWorld[world])
+		if len(byWorld) > 1 {
+			list += " in " + world
+		}
+		lists = append(lists, list)
+	}
+	return strings.Join(lists, "; ")
+}
+
+// listNumbers shortens three or more consecutive numbers to a range.
+func listNumbers(numbers []uint32) string {
+	var items []string
+	for len(numbers) > 0 {
+		count := 1
+		for count < len(numbers) && numbers[count] == numbers[count-1]+1 {
+			count++
+		}
+		item := fmt.Sprintf("%d to %d", numbers[0], numbers[count-1])
+		if count < 3 {
+			count = 1
+			item = fmt.Sprint(numbers[0])
+		}
+		items = append(items, item)
+		numbers = numbers[count:]
+	}
+	return strings.Join(items, ", ")
+}
+
+// warnOfLeadIns reports each never rule that was violated before the current trial's first reset. That is
+// no failure, because the last attempt may have left a stall, and waiting violates a rule against standing still.
+func (q *querier) warnOfLeadIns(ctx context.Context, rules []judge.Result) error {
+	isNever := func(r judge.Result) bool { return r.Rule.Expect == judge.Never }
+	if len(q.current.LeadInSources) == 0 || q.from.Set || !slices.ContainsFunc(rules, isNever) {
+		return nil
+	}
+	s, err := search.New(search.Config{Sources: q.current.LeadInSources, Query: q.query, Problem: func(*problem.Problem) {}})
+	if err != nil {
+		return err
+	}
+	result, err := s.Run(ctx)
+	if err != nil {
+		return err
+	}
+	for _, r := range result.Verdict.Rules {
+		if isNever(r) && r.Outcome == judge.Fail {
+			first := r.Failures[0]
+			q.warn(fmt.Sprintf("%s: %s, before the first reset; no verdict counts that", r.Rule.String(), r.Explain(first, fmt.Sprintf("%.3f", first.Time))))
+		}
+	}
+	return nil
+}
+
+// noteLeadIns reports the time before a trial that belongs to none.
+func noteLeadIns(env *cmdutil.Env, prefix string, trial runs.Run) {
+	for _, world := range slices.Sorted(maps.Keys(trial.LeadIns)) {
+		span := trial.LeadIns[world]
+		reset := "the first reset"
+		if len(trial.Spans) > 1 {
+			reset += " of " + world
+		}
+		env.Say(env.Stderr, "%s%s: no robot moved before %s, so @%.3f to @%.3f is not a trial", prefix, safetext.Line(trial.FirstFileIn(world)), safetext.Line(reset), span.First, span.Last)
+	}
 }
 
 // selectTrials leaves out the trials that --robot, --from or --to exclude, unless that is all of them.
-func (q *querier) selectTrials(ctx context.Context, trials []runs.Run) ([]runs.Run, error) {
+func (q *querier) selectTrials(trials []runs.Run) []runs.Run {
 	var selected []runs.Run
 	var skipped []string
 	for _, trial := range trials {
 		isSelected := !trial.LacksRobots(func(robot string) bool { return subscribe.MatchesAny(q.robots, robot) })
 		if isSelected && (q.from.Set || q.to.Set) {
-			var err error
-			if isSelected, err = q.isInRange(ctx, trial); err != nil {
-				return nil, err
-			}
+			isSelected = q.isInRange(trial)
 		}
 		if isSelected {
 			selected = append(selected, trial)
@@ -57,27 +143,26 @@ func (q *querier) selectTrials(ctx context.Context, trials []runs.Run) ([]runs.R
 		}
 	}
 	if selected == nil {
-		return trials, nil
+		return trials
 	}
 	if skipped != nil {
 		q.env.Say(q.env.Stderr, "callboard query: --robot, --from or --to leaves out these trials: %s", strings.Join(skipped, ", "))
 		selected[0].RepeatsFiles = false
 	}
-	return selected, nil
+	return selected
 }
 
 // isInRange reports whether some world of a trial has readings between --from and --to.
-func (q *querier) isInRange(ctx context.Context, trial runs.Run) (bool, error) {
-	spans, err := readWorldSpans(ctx, filesOf(trial), true)
-	for world, span := range spans {
+func (q *querier) isInRange(trial runs.Run) bool {
+	for world, span := range trial.Spans {
 		span.Last += missingEnd(filesOf(trial), world)
 		from := cmp.Or(momentOf(q.from, span.First), &span.First)
 		to := cmp.Or(momentOf(q.to, span.First), &span.Last)
 		if *from <= span.Last+timepoint.Rounding && *to >= span.First-timepoint.Rounding {
-			return true, err
+			return true
 		}
 	}
-	return len(spans) == 0, err // without readings, it must not be left out silently
+	return len(trial.Spans) == 0 // without readings, it must not be left out silently
 }
 
 // trialNumber returns the number of the current trial, or 0 if results do not name it.

@@ -14,7 +14,8 @@ import (
 // those of one world.
 type judgedPart struct {
 	*search.Result
-	world string // "" without --per-world
+	world      string         // "" without --per-world
+	parameters map[string]any // of the world
 }
 
 // judgedParts divides the result of the current run.
@@ -42,7 +43,7 @@ func (q *querier) judgedParts(s *search.Search, whole *search.Result) (parts []j
 		if world == "" {
 			q.warn("the recording names no world for " + phrase.Plural(len(result.Robots), "robot") + "; --per-world treats that as one world")
 		}
-		parts = append(parts, judgedPart{Result: &result, world: world})
+		parts = append(parts, judgedPart{Result: &result, world: world, parameters: q.parametersOf(world)})
 	}
 	if parts == nil { // its verdict says that no robot is selected
 		return []judgedPart{{Result: whole}}

@@ -42,7 +42,8 @@ message, record reports the reason and exits with status 1.
 
 The file names the robots that never answered, and those whose messages were lost. At
 its end, a recording of a broker waits for the readings that are in flight. After 10 s
-without one, or a second Ctrl-C, it marks them as lost.`,
+without one, or a second Ctrl-C, it marks them as lost. If anything is missing, record
+keeps the file and exits with status 1.`,
 		Examples: []string{
 			"callboard record -o lab.log --player r0=localhost:6665",
 			"callboard worlds export cave && callboard record -o lab.mcap --player-cfg cave.cfg --duration 10m",
@@ -113,6 +114,9 @@ without one, or a second Ctrl-C, it marks them as lost.`,
 			sumUpRecording(env, running.Status(), running.Losses())
 			if err == nil && c.IsSet("broker") && running.Status().Messages == 0 {
 				return explainEmptyRecording(ctx, env, c, logger, running.Status())
+			}
+			if err == nil && len(running.Losses()) > 0 {
+				return errors.New("the recording is kept, but it is incomplete")
 			}
 			return err
 		},

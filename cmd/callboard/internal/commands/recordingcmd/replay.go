@@ -103,6 +103,7 @@ type playback struct {
 	tempDir  string // for the temporary files of bags; "": the system's
 
 	awaitsConsumer bool // see replay.Config
+	pausesAtEnd    bool // see replay.Config
 }
 
 // NewPlayback returns the defaults of the playback flags.
@@ -132,8 +133,14 @@ func OpenReplay(ctx context.Context, env *cmdutil.Env, files []string, b playbac
 	if err != nil {
 		return nil, sources, err
 	}
-	r, err := replay.New(replay.Config{Sources: sources, Speed: b.pace.Or(1), From: bounds[0], To: bounds[1], Loop: loop, Paused: *b.paused, AwaitsConsumer: b.awaitsConsumer, Logger: logger})
-	return r, sources, err
+	r, err := replay.New(replay.Config{Sources: sources, Speed: b.pace.Or(1), From: bounds[0], To: bounds[1], Loop: loop, PausesAtEnd: b.pausesAtEnd, Paused: *b.paused, AwaitsConsumer: b.awaitsConsumer, Logger: logger})
+	if err != nil {
+		return nil, sources, err
+	}
+	for _, bound := range bounds {
+		noteOccurrences(env, r, bound)
+	}
+	return r, sources, nil
 }
 
 // OpenRuns opens recorded runs and looks at what is in them.
@@ -178,7 +185,7 @@ func OpenRuns(ctx context.Context, env *cmdutil.Env, args []string, bags cmdconf
 			fmt.Fprintf(env.Stderr, "callboard replay: %s: warning: %s\n", file.Name(), check.ObjectsOnly(topic))
 		}
 	}
-	return sources, nil
+	return sources, replay.AlignTrials(ctx, sources)
 }
 
 // CloseRuns closes the files of the sources.

@@ -12,7 +12,6 @@ import (
 	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording/replay"
 	"callboard/bridge/store"
-	"callboard/clients/web"
 	"callboard/cmd/callboard/internal/commands/cmdconfig"
 	"callboard/cmd/callboard/internal/commands/cmdports"
 	"callboard/cmd/callboard/internal/commands/cmdresults"
@@ -74,6 +73,7 @@ recording are printed on stderr. They never command the replay or write clips.`,
 			}
 			defer removeData()
 			play.tempDir = data
+			play.pausesAtEnd = true
 			r, sources, err := OpenReplay(ctx, env, args, play, !c.Bool("once"), logger)
 			defer CloseRuns(sources)
 			if err != nil {
@@ -130,7 +130,7 @@ recording are printed on stderr. They never command the replay or write clips.`,
 				return errors.Join(cmdresults.WrongRule(bad), servers.Close())
 			}
 			b, err := bridge.New(bridge.Config{
-				Config: settings, Page: web.FS(), Recorded: true, Topics: topics, World: plans, Extra: map[string]func() any{"replay": page.State}, Actions: page.Actions(), Stop: ctx.Done(), Logger: logger,
+				Config: settings, Page: env.Page, Recorded: true, Topics: topics, World: plans, Extra: map[string]func() any{"replay": page.State}, Actions: page.Actions(), Stop: ctx.Done(), Logger: logger,
 			})
 			switch {
 			case errors.Is(err, store.ErrStopped):
@@ -158,10 +158,10 @@ func cueAt(ctx context.Context, env *cmdutil.Env, r *replay.Replay, sources []re
 	if err != nil {
 		return err
 	}
-	timestamp := *momentOf(points[0], r.First())
-	if err := r.Cue(timestamp); err != nil {
-		return cmdutil.Usagef("--at is @%.3f: %v", timestamp, err)
+	if err := r.CueAt(points[0]); err != nil {
+		return cmdutil.Usagef("--at is @%.3f: %v", *momentOf(points[0], r.First()), err)
 	}
+	noteOccurrences(env, r, points[0])
 	return nil
 }
 

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"log/slog"
 	"net"
 	"os"
@@ -13,7 +14,6 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
-	"callboard/clients/web"
 	"callboard/cmd/callboard/internal/commands/cmdconfig"
 	"callboard/cmd/callboard/internal/commands/cmdports"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
@@ -35,11 +35,13 @@ const (
 
 // ClipViewer returns a bridge.Config.ViewClip that works like view. It opens no socket, so it
 // can neither reach a robot nor be reached without the broker's token checks.
-func ClipViewer(logger *slog.Logger) bridge.ClipViewer {
+func ClipViewer(webUI fs.FS, logger *slog.Logger) bridge.ClipViewer {
 	return func(ctx context.Context, clip bridge.ClipView) error {
 		// The file's warnings and the replay's events would read as the live broker's.
 		env, quiet := &cmdutil.Env{Stdout: io.Discard, Stderr: io.Discard, Getenv: os.Getenv}, slog.New(slog.DiscardHandler)
-		r, sources, err := OpenReplay(ctx, env, []string{clip.Path}, NewPlayback(), false, quiet)
+		play := NewPlayback()
+		play.pausesAtEnd = true
+		r, sources, err := OpenReplay(ctx, env, []string{clip.Path}, play, false, quiet)
 		defer CloseRuns(sources)
 		if err != nil {
 			return err
@@ -92,7 +94,7 @@ func ClipViewer(logger *slog.Logger) bridge.ClipViewer {
 		page := viewer.New(r, sources, resolved)
 		page.Failure = about
 		b, err := bridge.New(bridge.Config{
-			Config: settings, Listener: clip.Listener, Page: web.FS(), Recorded: true, World: worldmap.RecordedPlans(sources),
+			Config: settings, Listener: clip.Listener, Page: webUI, Recorded: true, World: worldmap.RecordedPlans(sources),
 			Extra: map[string]func() any{"replay": page.State}, Actions: page.Actions(), Stop: ctx.Done(),
 			Dial: func(ctx context.Context, address string) (net.Conn, error) {
 				if pipes[address] == nil {

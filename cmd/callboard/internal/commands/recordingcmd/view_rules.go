@@ -31,19 +31,25 @@ func replayedRobots(sources []replay.Source) (names []string) {
 	return names
 }
 
-// printOutcomes judges the whole recording by the rules, and prints each outcome on stderr.
+// printOutcomes judges each trial of the recording by the rules, and prints the outcomes on stderr.
 func printOutcomes(ctx context.Context, env *cmdutil.Env, page *viewer.Viewer) {
-	verdict, err := page.Judge(ctx)
+	verdicts, err := page.Judge(ctx)
 	if ctx.Err() != nil {
 		return
 	}
 	if env.ClearLine(); err != nil {
 		env.Say(env.Stderr, "warning: the rules could not be judged: %v", err)
 	}
-	for i := range verdict.Rules {
-		r := &verdict.Rules[i]
-		for _, row := range (&querier{}).ruleRows(r) {
-			env.Say(env.Stderr, "%s", safetext.Line(row.line(r.Coverage)))
+	hasTrials := slices.ContainsFunc(verdicts, func(v viewer.TrialVerdict) bool { return v.Run.Trial > 1 })
+	hasFiles := slices.ContainsFunc(verdicts, func(v viewer.TrialVerdict) bool { return v.Run.Name() != verdicts[0].Run.Name() })
+	for _, verdict := range verdicts {
+		noteLeadIns(env, "note: ", verdict.Run)
+		q := &querier{current: verdict.Run, hasTrials: hasTrials, several: hasFiles}
+		for i := range verdict.Rules {
+			r := &verdict.Rules[i]
+			for _, row := range q.ruleRows(r) {
+				env.Say(env.Stderr, "%s", safetext.Line(row.line(r.Coverage)))
+			}
 		}
 	}
 }

@@ -93,7 +93,7 @@ func (q *querier) answerAtEnd(ctx context.Context, file string, m *search.Moment
 	if err != nil {
 		return nil, err
 	}
-	q.worlds = &worldTimes{files: filesOf(q.current), first: first}
+	q.worlds = newWorldTimes(q.current, first)
 	if m.Rules, err = q.scenario.Rules(nil); err != nil {
 		return nil, err
 	}
@@ -101,6 +101,9 @@ func (q *querier) answerAtEnd(ctx context.Context, file string, m *search.Moment
 		return nil, err
 	}
 	report := func(p *problem.Problem) { q.faults.add(q.env, p) }
+	for _, p := range search.Incomplete(q.current.Sources) {
+		report(p)
+	}
 	s, err := search.New(search.Config{Sources: q.current.Sources, Query: q.query, Problem: report, Sink: m.Sink})
 	if err != nil {
 		return nil, err

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"log/slog"
 	"path/filepath"
 	"slices"
@@ -11,7 +12,6 @@ import (
 	"callboard/bridge"
 	"callboard/bridge/config"
 	"callboard/bridge/store"
-	"callboard/clients/web"
 	"callboard/cmd/callboard/internal/commands/cmdconfig"
 	"callboard/cmd/callboard/internal/commands/cmdports"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
@@ -24,7 +24,7 @@ import (
 )
 
 // Serve returns the serve command.
-func Serve(env *cmdutil.Env, clipViewer func(*slog.Logger) bridge.ClipViewer) cmdutil.Command {
+func Serve(env *cmdutil.Env, clipViewer func(fs.FS, *slog.Logger) bridge.ClipViewer) cmdutil.Command {
 	return cmdutil.Command{
 		Name: "serve", Summary: "run a broker for Player servers, clients and the web UI",
 		About: `Connects to the Player servers and ROS bridges given by the configuration and flags.
@@ -81,7 +81,7 @@ SIGHUP reloads the configuration.`,
 			}
 			var b *bridge.Bridge
 			b, err = bridge.New(bridge.Config{
-				Config: settings, Page: web.FS(), World: r.plan, ViewClip: clipViewer(logger), Stop: ctx.Done(), Logger: logger, Types: types,
+				Config: settings, Page: env.Page, World: r.plan, ViewClip: clipViewer(env.Page, logger), Stop: ctx.Done(), Logger: logger, Types: types,
 				Serves: func() { cmdports.PrintGateway(env, b) }, Host: env.Host,
 			})
 			switch {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"log/slog"
 	"slices"
 	"time"
@@ -40,7 +41,7 @@ const (
 )
 
 // Demo returns the demo command.
-func Demo(env *cmdutil.Env, clipViewer func(*slog.Logger) bridge.ClipViewer) cmdutil.Command {
+func Demo(env *cmdutil.Env, clipViewer func(fs.FS, *slog.Logger) bridge.ClipViewer) cmdutil.Command {
 	robots, brokers, every := cmdutil.Count(), cmdutil.Count(), cmdutil.Seconds()
 	return cmdutil.Command{
 		Name: "demo", Summary: "run simulated robots, a broker and the web UI in one process", Args: "[WORLD]",
@@ -148,7 +149,7 @@ type demoRun struct {
 	planners map[string][]simdriver.Device // of the bundled world, by robot
 	logger   *slog.Logger
 
-	clipViewer func(*slog.Logger) bridge.ClipViewer
+	clipViewer func(fs.FS, *slog.Logger) bridge.ClipViewer
 }
 
 // check completes what the flags say, and refuses what contradicts itself.
@@ -259,7 +260,7 @@ func (d *demoRun) cluster(s *demoFloors, data string, patrols bool) (*demo.Clust
 	}
 	floor := scenario.Floor(s.file)
 	c := demo.Config{
-		Worlds: s.worlds, FloorPlan: plans.Of, Brokers: d.brokers, Registry: d.registry, Dir: data, Logger: d.logger, ViewClip: d.clipViewer(d.logger),
+		Worlds: s.worlds, FloorPlan: plans.Of, Brokers: d.brokers, Registry: d.registry, Dir: data, Logger: d.logger, Page: d.env.Page, ViewClip: d.clipViewer(d.env.Page, d.logger),
 		Settings: func(change func(*config.Config)) (*config.Config, error) {
 			return d.settings(change, s.robots(), floor)
 		},

@@ -58,6 +58,7 @@ func (d *demoRun) simulate(file *worldfile.World, wander bool) (*demoFloors, err
 		s, err := NewSimulation(SimulationConfig{
 			File: file, planners: d.planners, seed: uint64(i), Logger: d.logger,
 			Listen: net.JoinHostPort("127.0.0.1", strconv.Itoa(port)), other: !d.c.IsSet("player-port"),
+			plan:   d.standby, // brokers in other processes fetch it from map:0
 			Driver: simdriver.Config{Speed: 1, Wander: wander, Seed: uint64(i)},
 		})
 		if err != nil {

@@ -45,6 +45,11 @@ The world waits for a controller that sleeps or computes. With --realtime it fol
 clock instead, as a real robot does; such a run is not exactly repeatable. The controller
 may then be an event loop, which may exit early with status 0.
 
+--stage runs a .cfg on real Stage instead, with its plug-ins and drivers: one player
+process for each run, on free ports, at real speed, and on a virtual display if Xvfb is
+installed. Stage takes its seed from the clock, so no run repeats exactly. --wander,
+--scatter, --team and --fault need the built-in simulator.
+
 The [[rule]] tables of --config apply too: expect decides the outcome, and a limit
 restricts the controller's commands and --wander.
 
@@ -53,6 +58,7 @@ sends nothing (drop), repeats its last reading (freeze), delivers at half its ra
 or sends NaN (invalid). Collisions are counted by the simulator, whatever the sensors say.
 
 --team and --vary make a sweep: every combination of their values runs on every seed.
+--vary sets a variable of the controller, and replaces ${NAME} in the world and .cfg.
 --summary then prints means and 95 % confidence intervals for each combination.
 The time to an --eventually is that of a run's last robot. Its mean is over the runs that
 arrived; the others are counted apart.
@@ -71,9 +77,9 @@ that repeats it.`,
 		Flags: []cli.Flag{
 			&cli.GenericFlag{Name: "seeds", Value: seeds, Usage: "`LIST` of seeds and ranges, such as 1-20,42 (default 1)"},
 			&cli.GenericFlag{Name: "team", Value: teams, Usage: "run with each number of robots in `LIST`: the world's first robots,\nthen scattered copies of the first"},
-			cmdutil.Repeated("vary", "run with each value of an environment variable of the controller,\n`NAME=LIST` (repeatable)"),
+			cmdutil.Repeated("vary", "run with each value of `NAME=LIST`, for the controller\nand the files (repeatable)"),
 			&cli.GenericFlag{Name: "duration", Value: duration, Usage: "simulated `TIME` of each run (default the world's quit_time, or 60)"},
-			&cli.GenericFlag{Name: "jobs", Value: jobs, Usage: "do `N` runs at a time (default the number of CPUs)"},
+			&cli.GenericFlag{Name: "jobs", Value: jobs, Usage: "do `N` runs at a time (default the number of CPUs; with --stage,\nup to 4 times that)"},
 			&cli.StringFlag{Name: "controller", Usage: "shell `COMMAND` that starts the controller for each run"},
 			&cli.StringFlag{Name: "player-controller", Usage: "shell `COMMAND` that starts a Player program for each run"},
 			&cli.BoolFlag{Name: "each-robot", Usage: "start one copy of the Player program for each robot"},
@@ -81,6 +87,7 @@ that repeats it.`,
 			&cli.GenericFlag{Name: "player-port", Value: port, Usage: "serve the first robot on `PORT`, with one job (default free ports)"},
 			&cli.GenericFlag{Name: "timeout", Value: timeout, Usage: "real `TIME` that the controller may take for one step (default 30)"},
 			&cli.BoolFlag{Name: "realtime", Usage: "pace the world by the clock, without waiting for the controller"},
+			&cli.BoolFlag{Name: "stage", Usage: "start real Player and Stage for each run; implies --realtime"},
 			&cli.BoolFlag{Name: "wander", Usage: "let robots without commands drive about"},
 			&cli.BoolFlag{Name: "scatter", Usage: "start robots at random, collision-free poses"},
 			cmdutil.Repeated("fault", "inject a sensor `FAULT`, KIND:[ROBOT/]DEVICE@FROM[-TO] (repeatable)"),
@@ -143,7 +150,16 @@ that repeats it.`,
 			if err := programFlags(c, port.Value, &plan); err != nil {
 				return err
 			}
+			if err := stageFlags(c, args[0], &plan); err != nil {
+				return err
+			}
 			if err := runWorld(env, args[0], cmdconfig.ConfigFiles(c), &plan); err != nil {
+				return err
+			}
+			if plan.Stage != nil && !jobs.Given && port.Value == 0 {
+				plan.Jobs = stageJobs(plan.Variants)
+			}
+			if err := checkQuitTimes(&plan); err != nil && !duration.Given {
 				return err
 			}
 			if plan.Duration = lasting(duration, plan.Scenario.World); plan.Duration <= 0 {
@@ -191,12 +207,9 @@ func runExperiment(ctx context.Context, env *cmdutil.Env, c *cli.Context, plan e
 		}
 		defer junit.Close()
 	}
-	if !plan.Wander && plan.Controller == "" {
-		env.Say(env.Stderr, "warning: nothing drives the robots; use --controller, --player-controller or --wander")
-	}
-	if len(plan.Vary) > 0 && plan.Controller == "" {
-		env.Say(env.Stderr, "warning: --vary has no effect without --controller or --player-controller")
-	}
+	warnOfStage(env, &plan)
+	warnOfNoDriver(env, &plan)
+	warnOfUnreadVariables(env, &plan)
 	done := env.Progress("running", true, func(took time.Duration) string {
 		share, finished, failed := e.Progress()
 		text := fmt.Sprintf("%.0f %%, %d of %d %s done, %d failed", 100*share, finished, e.Runs(), unit, failed)

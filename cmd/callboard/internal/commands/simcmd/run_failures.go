@@ -32,18 +32,21 @@ type seedRange struct {
 func (f *failureNotes) add(r experiment.Result) {
 	f.runs++
 	note := &failureNote{name: r.Name(), message: fmt.Sprintf("%s: %s", r.Outcome, r.Message)}
-	earlier := f.byStderr[r.Stderr]
+	printed := r.Stderr + r.PlayerOutput
+	earlier := f.byStderr[printed]
 	switch {
 	case earlier != nil && earlier.message == note.message && r.View == "": // it has no recording of its own to name
 		earlier.addRepeat(r.Combination.String(), r.Seed)
 		return
+	case earlier != nil && r.PlayerOutput != "":
+		r.PlayerOutput = "(the same as for " + earlier.name + ")"
 	case earlier != nil:
 		r.Stderr = "(the same as for " + earlier.name + ")"
-	case r.Stderr != "":
+	case printed != "":
 		if f.byStderr == nil {
 			f.byStderr = map[string]*failureNote{}
 		}
-		f.byStderr[r.Stderr] = note
+		f.byStderr[printed] = note
 	}
 	note.details = r.Details()
 	f.notes = append(f.notes, note)

@@ -28,7 +28,7 @@ func addCommands(env *cmdutil.Env, c *cli.Context, plan experiment.Config, r *ex
 			r.Repeat += cmdutil.ShellFlag("vary", parameter.Name+"="+parameter.Value)
 		}
 	}
-	for _, name := range []string{"wander", "scatter", "each-robot", "realtime"} {
+	for _, name := range []string{"wander", "scatter", "each-robot", "realtime", "stage"} {
 		if c.Bool(name) {
 			r.Repeat += " --" + name
 		}

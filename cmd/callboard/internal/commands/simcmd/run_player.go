@@ -3,10 +3,8 @@ package simcmd
 import (
 	"strings"
 
-	"callboard/cmd/callboard/internal/commands/cmdconfig"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/experiments/experiment"
-	"callboard/cmd/callboard/internal/scenarios/scenario"
 
 	"github.com/urfave/cli/v2"
 )
@@ -40,19 +38,4 @@ func programFlags(c *cli.Context, port int, plan *experiment.Config) error {
 	plan.Controller = c.String("player-controller")
 	plan.Player = &experiment.Player{EachRobot: c.Bool("each-robot"), Port: port, Layouts: layouts}
 	return nil
-}
-
-// runWorld gives plan the scenario of a world or of a Player configuration.
-func runWorld(env *cmdutil.Env, name string, settings scenario.Files, plan *experiment.Config) (err error) {
-	in := scenario.Inputs{ConfigFiles: settings, World: name, OtherRobots: true}
-	if scenario.IsPlayerConfig(name) {
-		world, served, err := loadPlayerPlan(env, name, "")
-		if err != nil {
-			return err
-		}
-		in.World, in.Loaded, in.PlayerConfigs = world.File, world, []string{name}
-		plan.Plan = served.Plan
-	}
-	plan.Scenario, err = cmdconfig.Resolve(env, in)
-	return err
 }

@@ -218,16 +218,8 @@ func (o *runReport) printNotes(to io.Writer) {
 		o.env.Say(to, "\nAdd --record-failures DIR to get a recording to view.")
 	}
 	if o.runs > 0 && (o.rows.IsTable() || o.passed < o.runs) {
-		o.env.Say(to, "\n%d of %d passed (%d %%)", o.passed, o.runs, roundedPercent(o.passed, o.runs))
+		o.env.Say(to, "\n%d of %d passed (%d %%)", o.passed, o.runs, cmdresults.RoundedPercent(o.passed, o.runs))
 	}
-}
-
-// roundedPercent returns the share that count has of all. Only all is 100, and only none is 0.
-func roundedPercent(count, all int) int {
-	if count == 0 || count == all {
-		return 100 * count / all
-	}
-	return min(max((200*count+all)/(2*all), 1), 99)
 }
 
 // printRuleTotals prints a line for each rule, if --config has any.

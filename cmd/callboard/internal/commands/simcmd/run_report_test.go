@@ -15,8 +15,8 @@ func TestSharesAreRoundedButNotToAllOrNone(t *testing.T) {
 	}{
 		{2, 3, 67, "0.67"}, {1, 3, 33, "0.33"}, {999, 1000, 99, "0.99"}, {1, 1000, 1, "0.01"}, {3, 3, 100, "1.00"}, {0, 3, 0, "0.00"},
 	} {
-		percent := roundedPercent(c.passed, c.runs)
-		rate := passRateText(&experiment.Summary{Passed: c.passed, Runs: c.runs})
+		percent := cmdresults.RoundedPercent(c.passed, c.runs)
+		rate := cmdresults.PassRateText(&experiment.Summary{Passed: c.passed, Runs: c.runs})
 		if percent != c.percent || !strings.HasPrefix(string(rate), c.rate) {
 			t.Errorf("got %d %% and %s, want %+v", percent, rate, c)
 		}

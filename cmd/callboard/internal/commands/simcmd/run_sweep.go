@@ -81,37 +81,9 @@ func (o *runReport) endCombination() error {
 	case !o.flags.Bool("summary"):
 		return nil
 	case o.rows.IsTable():
-		return o.rows.Add(s, summaryTableCells(&s, o.plan.Measures, o.goals))
+		return o.rows.Add(s, cmdresults.SummaryTableCells(&s, o.plan.Measures, o.goals))
 	}
 	return o.rows.Add(s, s.Cells(o.plan.Measures, o.goals))
-}
-
-func summaryTableCells(s *experiment.Summary, measures []experiment.Measure, goals []string) []experiment.Cell {
-	cells := append(s.Combination.Cells(),
-		cmdresults.Heading("runs", s.Runs),
-		cmdresults.Heading("passed", s.Passed),
-		cmdresults.Heading("errors", s.Errors),
-		cmdresults.Heading("pass rate", passRateText(s)),
-		cmdresults.Heading("collisions", estimateText(s.Collisions, 1)),
-		cmdresults.Heading("distance", estimateText(s.Distance, 1)),
-	)
-	for _, m := range measures {
-		e := s.Measures[m.Name]
-		cells = append(cells,
-			experiment.Cell{Name: m.Name + ".mean", Value: estimateText(e.Estimate, 3)},
-			experiment.Cell{Name: m.Name + ".sd", Value: e.SD},
-			experiment.Cell{Name: m.Name + experiment.SkippedSuffix, Value: e.Skipped},
-		)
-	}
-	for _, goal := range goals {
-		e := s.Eventually[goal]
-		cells = append(cells,
-			experiment.Cell{Name: goal + ".time", Value: estimateText(e.Estimate, 2)},
-			cmdresults.Heading("arrived", e.Runs),
-			cmdresults.Heading("never", e.Never),
-		)
-	}
-	return cells
 }
 
 // printSummaryLegend explains the table of --summary.
@@ -127,26 +99,6 @@ func (o *runReport) printSummaryLegend() {
 
 func passRate(s *experiment.Summary) experiment.Estimate {
 	return experiment.EstimateShare(s.Passed, s.Runs)
-}
-
-// passRateText rounds the pass rate, to 1 only if all runs passed and to 0 only if none did.
-func passRateText(s *experiment.Summary) cmdresults.Formatted {
-	e := passRate(s)
-	if s.Passed > 0 && s.Passed < s.Runs {
-		e.Mean = new(float64(roundedPercent(s.Passed, s.Runs)) / 100)
-		e.Interval = &experiment.Interval{min(e.Interval[0], *e.Mean), max(e.Interval[1], *e.Mean)}
-	}
-	return estimateText(e, 2)
-}
-
-func estimateText(e experiment.Estimate, decimals int) cmdresults.Formatted {
-	switch {
-	case e.Mean == nil:
-		return "-"
-	case e.Interval == nil:
-		return cmdresults.Formatted(fmt.Sprintf("%.*f", decimals, *e.Mean))
-	}
-	return cmdresults.Formatted(fmt.Sprintf("%.*f [%.*f, %.*f]", decimals, *e.Mean, decimals, e.Interval[0], decimals, e.Interval[1]))
 }
 
 // plottedAxis returns the index of the parameter along x: that of --plot-x, or else the first that has

@@ -11,6 +11,7 @@ import (
 	"callboard/cmd/callboard/internal/commands/cmdports"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/experiments/picture"
+	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/sim"
 	"callboard/sim/simdriver"
 	"callboard/sim/worldfile"
@@ -134,9 +135,9 @@ func worldArgument(env *cmdutil.Env, c *cli.Context, robots int) (*worldfile.Wor
 		return nil, nil, cmdutil.Usagef("FILE and --robots cannot be combined; to put robots on a picture or a ROS map, use callboard init DIR --plan FILE --robots N")
 	case len(args) == 1 && strings.EqualFold(filepath.Ext(args[0]), ".cfg"):
 		if _, moved := cmdports.PlayerPort(c); moved {
-			return loadPlayerPlan(env, args[0], "") // as a broker reads it, so that the offsets agree
+			return loadPlayerPlan(env, scenario.ReadFile, args[0], "") // as a broker reads it, so that the offsets agree
 		}
-		return loadPlayerPlan(env, args[0], c.String("listen"))
+		return loadPlayerPlan(env, scenario.ReadFile, args[0], c.String("listen"))
 	case len(args) == 1:
 		file, err = cmdconfig.NamedWorld(env, args[0])
 	case robots > 0:

@@ -28,24 +28,17 @@ type playerPlan struct {
 
 // loadPlayerPlan reads a Player configuration and its world; listen returns the
 // port of devices without one. Warnings are told, errors are the error.
-func loadPlayerPlan(env *cmdutil.Env, name, listen string) (*worldfile.World, *playerPlan, error) {
-	f, problems := playercfg.Load(playercfg.Config{Open: scenario.ReadFile, Name: name, Port: cmdports.PortOfAddress(listen)})
-	if err := env.Problems(problems); err != nil {
+func loadPlayerPlan(env *cmdutil.Env, open worldfile.Open, name, listen string) (*worldfile.World, *playerPlan, error) {
+	f, file, err := loadPlayerConfig(env, open, name, listen)
+	if err != nil {
 		return nil, nil, err
 	}
-	file, pos, ok := f.Worldfile()
-	if !ok {
-		return nil, nil, fmt.Errorf("%s simulates nothing; expected a driver \"stage\" with a worldfile", name)
-	}
-	if _, err := safefile.Stat(file); err != nil {
-		return nil, nil, fmt.Errorf("%s: %s", pos, scenario.NoWorldfile(file, err))
-	}
-	world, err := cmdconfig.LoadWorld(env, scenario.ReadFile, file)
+	world, err := cmdconfig.LoadWorld(env, open, file)
 	if err != nil {
 		return nil, nil, err
 	}
 	plan, problems := simdriver.NewPlan(f, world)
-	if err := env.Problems(problems); err != nil {
+	if err := env.Problems(env.Fresh(problems)); err != nil {
 		return nil, nil, err
 	}
 	if len(plan.Ports) == 0 {
@@ -53,6 +46,22 @@ func loadPlayerPlan(env *cmdutil.Env, name, listen string) (*worldfile.World, *p
 	}
 	firstPort, _ := f.PortRange()
 	return world, &playerPlan{plan, f.Robots(), firstPort}, nil
+}
+
+// loadPlayerConfig reads a Player configuration, and returns the name of its world file.
+func loadPlayerConfig(env *cmdutil.Env, open worldfile.Open, name, listen string) (*playercfg.File, string, error) {
+	f, problems := playercfg.Load(playercfg.Config{Open: playercfg.Open(open), Name: name, Port: cmdports.PortOfAddress(listen)})
+	if err := env.Problems(env.Fresh(problems)); err != nil {
+		return nil, "", err
+	}
+	file, pos, ok := f.Worldfile()
+	if !ok {
+		return nil, "", fmt.Errorf("%s simulates nothing; expected a driver \"stage\" with a worldfile", name)
+	}
+	if _, err := safefile.Stat(file); err != nil {
+		return nil, "", fmt.Errorf("%s: %s", pos, scenario.NoWorldfile(file, err))
+	}
+	return f, file, nil
 }
 
 // listenPlanned listens on the ports of a Player configuration: as written, moved, or free ones.

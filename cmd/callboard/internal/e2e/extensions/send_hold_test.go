@@ -40,7 +40,8 @@ func TestSendPatterns(t *testing.T) {
 			{"admin", "send * release", 0, "away ok\nr0 ok\n"},
 			{"admin", "send r1 stop --reason x", 2, "only hold takes --reason"},
 			{"admin", "send x* hold", 1, "no robot"},
-			{"admin", "send * velocity 1", 2, "only stop, hold and release"},
+			{"admin", "send * goto 1 1 0", 2, "take a pattern"},
+			{"admin", "send r* velocity 0.1 0 0 1", 0, "r0 ok\nr1 ok\n"},
 		} {
 			args := append(strings.Fields(c.args), "--broker", b.URL, "--token-file", r.Dir+"/"+c.token)
 			command, output := r.Start(args...)

@@ -47,7 +47,7 @@ async def main():
 asyncio.run(main())`, broker)
 	})
 	t.Run("js", func(t *testing.T) {
-		wantPNG(t, "js", systemtest.Node(t).Path, "--experimental-websocket", "--input-type=module", "-e", `
+		wantPNG(t, "js", systemtest.Node(t).Path, "--input-type=module", "-e", `
 import { Client, decodeBytes, encodeBytes } from "./callboard.js";
 const client = new Client({ brokers: [process.argv[1]] });
 await client.connect();

@@ -97,3 +97,20 @@ func TestEvidenceOfFirstPartInCheck(t *testing.T) {
 		}
 	}
 }
+
+func TestEvidenceOfPartsInWhy(t *testing.T) {
+	for _, name := range []string{"day.log", "day.mcap", "old.log"} {
+		parts := threeParts(t, name).paths
+		for _, c := range []struct{ file, at, want string }{
+			{parts[0], "@0.5", "continues in " + parts[1]},
+			{parts[0], "@2.5", "continues in " + parts[1]},
+			{parts[1], "@1.5", "begins before this part, in " + parts[0]},
+			{parts[1], "@3.5", "continues in " + parts[2]},
+		} {
+			_, stdout, stderr := commandtest.RunProgram(t.Context(), "why", "a", "position.stall", "--file", c.file, "--at", c.at)
+			if !strings.Contains(stderr, c.want) {
+				t.Errorf("%s at %s: want %q, got\n%s%s", c.file, c.at, c.want, stdout, stderr)
+			}
+		}
+	}
+}

@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"callboard/bridge/recording"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
@@ -30,6 +31,7 @@ type partedRecording struct {
 	out    *bytes.Buffer
 	writer recording.PartWriter
 	bases  []*player.Device
+	now    time.Time // the arrival time of the next records, if it is set
 	// isOld leaves out what release 0.8 did not write.
 	isOld bool
 }
@@ -78,6 +80,7 @@ func (p *partedRecording) event(robot int, rec recording.Record) {
 	base := p.bases[robot]
 	rec.Robot = base.Robot
 	rec.World = base.World
+	rec.Logged = p.now
 	if rec.Kind == recording.Up {
 		rec.Devices = []*player.Device{base}
 	}

@@ -2,6 +2,7 @@ package mainjob
 
 import (
 	"testing"
+	"time"
 
 	"callboard/bridge/recording"
 )
@@ -65,4 +66,44 @@ func TestEvidenceOfSelectedRobotThatNeverAnswered(t *testing.T) {
 	tuesday.noAnswer("other", "b")
 	tuesday.steps(2000, 2050, 0)
 	expectQuery(t, append(monday.end(), tuesday.end()...), neverStalls+" --robot b", `^1 pass .*trial 1\)\nerror .*b never answered.*trial 2\)`)
+}
+
+func TestEvidenceOfDeadWorldBeforeEndOfRange(t *testing.T) {
+	for _, name := range []string{"dies.log", "dies.mcap"} {
+		p := newPartedRecording(t, name, "one/a", "other/b")
+		p.steps(1, 50, 0)
+		p.stepsOf(1, 1, 20)
+		p.stepsOf(0, 51, 600)
+		files := p.end()
+		for _, bounds := range []string{" --to @30", " --to +30", " --from +1 --to +30", " --to @9999"} {
+			expectQuery(t, files, neverStalls+bounds, `(?m)^error .* for b, .*trial 2\)`)
+		}
+		expectQuery(t, files, neverStalls+" --to @2", `(?m)^pass .*100 %.*trial 2\)`)
+	}
+}
+
+// The clock of the living world is in the range for less time than that of the dead one, or not at all.
+func TestEvidenceOfDeadWorldBesideOtherClock(t *testing.T) {
+	for _, hasArrivals := range []bool{false, true} {
+		for _, start := range []int{280, 10000} {
+			record := func(steps int) []string {
+				p := newPartedRecording(t, "dies.mcap", "one/a", "other/b")
+				for step := 1; step <= 600; step++ {
+					if hasArrivals {
+						p.now = time.Unix(1e9, 0).Add(time.Duration(step) * 100 * time.Millisecond)
+					}
+					p.step(0, start+step, 0)
+					if step <= steps {
+						p.step(1, step, 0)
+					}
+				}
+				return p.end()
+			}
+			const rule = neverStalls + " --robot b"
+			dead := record(50)
+			expectQuery(t, dead, rule+" --to @30", `^1 error .* 1[67]\S* % for b`)
+			expectQuery(t, dead, rule+" --to @5", `^0 pass .*100 %`)
+			expectQuery(t, record(600), rule+" --to @30", `^0 pass .*100 %`)
+		}
+	}
 }

@@ -34,7 +34,7 @@ func TestRecordExplainsEmptyRecording(t *testing.T) {
 			b.exits(1)
 			b.out.Await(1, "nothing was recorded: "+regexp.QuoteMeta(reason))
 		}
-		r.Succeed("record", "-o", output(), "--duration", "1", "--broker", b.URL, "--device", "laser")
+		r.Succeed("record", "-o", output(), "--duration", "1", "--broker", b.URL, "--device", "laser", "--robot", "r0")
 
 		b.watch, b.out = r.Start("record", "-o", output(), "--broker", b.URL, "--robot", "gone")
 		b.Shows("/api/subscriptions", `"readings"`, true)

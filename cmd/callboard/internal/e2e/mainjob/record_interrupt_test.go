@@ -26,11 +26,11 @@ func TestRecordMarksItsEndIfTheBrokerIsDown(t *testing.T) {
 		r.Must(b.watch.Signal(os.Interrupt))
 		interruptedAt := time.Now()
 		b.out.Await(1, "waiting for the last readings")
-		b.exits(0)
+		b.exits(1)
 		if took := time.Since(interruptedAt); took > 11*time.Second {
 			t.Errorf("record exited after %v", took)
 		}
-		const loss = "the last readings of r0 may be missing"
+		const loss = "the last 3 s of r0 are missing"
 		b.out.Await(1, loss)
 		r.Contains(r.Succeed("check", output), loss)
 		r.Contains(string(r.Finish("query", output, "--never", "position.x > 1000")), "incomplete: "+loss)

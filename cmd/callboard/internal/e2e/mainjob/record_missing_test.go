@@ -20,7 +20,11 @@ func TestNoRulePassesForARobotThatNeverAnswered(t *testing.T) {
 			r.WriteFile("robots.toml", r.Players()[0]+"world = \"a\"\n"+dead+"world = \"b\"\n")
 			output := filepath.Join(t.TempDir(), name)
 			const loss = "dead never answered"
-			r.Contains(r.Succeed("record", "-o", output, "--config", filepath.Join(r.Dir, "robots.toml"), "--duration", "2"), loss)
+			recorder, printed := r.Start("record", "-o", output, "--config", filepath.Join(r.Dir, "robots.toml"), "--duration", "2")
+			if recorder.Wait() == nil {
+				t.Errorf("record of %s exits with status 0", name)
+			}
+			printed.Await(1, loss)
 			r.Contains(r.Succeed("check", output), loss, "1 warning")
 			query := []string{"query", output, "--never", "position.x > 1000"}
 			for _, flags := range [][]string{nil, {"--per-world"}} {

@@ -13,6 +13,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"callboard/cmd/callboard/internal/testing/commandtest"
 	"callboard/internal/testing/rig"
@@ -209,9 +210,29 @@ func TestWatchWarnsOfDiscardedNotifications(t *testing.T) {
 		a.out.Lacks("warning")
 		a.publish("oven", 5)
 		_, out := b.Start("watch", commandtest.AnyNumber, "--client", "me", "--broker", b.ws)
-		out.Await(1, `warning: .*; --resume FILE continues a session`)
-		out.Lacks("replacing")
+		// The count comes from a list, which a broker of 0.8 also answers.
+		out.Await(1, `warning: .*"me" at b0, and discarding 5 waiting notifications; --resume`)
+		out.Await(1, "watching")
+		time.Sleep(time.Minute) // simulated; the broker's own report arrives meanwhile
+		if warnings := out.Find("warning: "); len(warnings) != 1 {
+			t.Errorf("watch warned %d times, want once", len(warnings))
+		}
 	})
+}
+
+// The same broker reports the loss with its welcome.
+func TestWatchWarnsOnceAtTheSameBroker(t *testing.T) {
+	t.Parallel()
+	a, _ := newResumeRig(t, "")
+	for restarts := range 6 {
+		a.watch, a.out = a.Start("watch", commandtest.AnyNumber, "--client", "me", "--broker", a.ws)
+		a.stopAfter("watching", os.Interrupt, 0)
+		want := min(restarts, 1)
+		if got := len(a.out.Find("warning: ")); got != want {
+			t.Fatalf("watch warned %d times, want %d", got, want)
+		}
+		a.publish("oven", 3)
+	}
 }
 
 func TestResumeFromAnOlderCopy(t *testing.T) {

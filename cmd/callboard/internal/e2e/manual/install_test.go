@@ -4,6 +4,7 @@ package manual
 
 import (
 	"bytes"
+	"debug/buildinfo"
 	"fmt"
 	"os"
 	"os/exec"
@@ -146,11 +147,16 @@ func testDebian(t *testing.T, dir, program string) {
 	t.Run("links", func(t *testing.T) {
 		root := t.TempDir()
 		says(t, nil, "dpkg-deb", "-x", filepath.Join(dir, "callboard.deb"), root)
-		says(t, nil, "diff", "-r", "-x", "contributing", "-I", `DESIGN\|TASKS\|CONTRIBUTING\|contributing/\|in the source code`, "docs", root+"/usr/share/doc/callboard/docs")
+		says(t, nil, "diff", "-r", "-x", "contributing", "-x", "docs.go", "-I", `DESIGN\|TASKS\|CONTRIBUTING\|contributing/\|in the source code`, "docs", root+"/usr/share/doc/callboard/docs")
 		if shipped := says(t, nil, "find", root, "-name", "DESIGN.md"); strings.TrimSpace(shipped) != "" {
 			t.Errorf("the package has pages for contributors: %s", shipped)
 		}
 		checkMarkdownLinks(t, root)
+	})
+	t.Run("licences", func(t *testing.T) {
+		root := t.TempDir()
+		says(t, nil, "dpkg-deb", "-x", filepath.Join(dir, "callboard.deb"), root)
+		checkLicenses(t, root)
 	})
 	try := exec.Command("unshare", "--mount", "sh", "-c", overRoot)
 	try.Env = append(os.Environ(), "PROGRAM="+program)
@@ -188,6 +194,29 @@ inside dpkg --no-triggers -P callboard
 [ ! -e $at/etc/callboard ] && [ ! -e $at/var/lib/callboard ]
 ! inside getent passwd callboard
 `))
+}
+
+// checkLicenses requires that an unpacked package has a licence for each module of "go version -m".
+func checkLicenses(t *testing.T, root string) {
+	info, err := buildinfo.ReadFile(filepath.Join(root, "usr/bin/callboard"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(info.Deps) == 0 {
+		t.Fatal("the binary lists no module")
+	}
+	parts := []string{"go", "uplot"}
+	for _, module := range info.Deps {
+		parts = append(parts, module.Path)
+	}
+	files := says(t, nil, "find", filepath.Join(root, "usr/share/doc/callboard"), "-type", "f", "-not", "-empty", "-printf", `%P\n`)
+	for _, part := range parts {
+		// The licence of a module with one linked package is in that package's folder.
+		license := regexp.MustCompile(`(?m)^licenses/` + regexp.QuoteMeta(part) + `/(.*/)?(LICENSE|COPYING)(\.\w+)?$`)
+		if !license.MatchString(files) {
+			t.Errorf("the package has no licence of %s", part)
+		}
+	}
 }
 
 // overRoot makes $at a root directory with all that this machine has; what is

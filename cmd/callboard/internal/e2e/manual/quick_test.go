@@ -21,8 +21,8 @@ func TestQuickBuild(t *testing.T) {
 	if out, err := exec.Command("go", "build", "-tags", "quick", "-ldflags=-s -w", "-o", binary, "callboard/cmd/callboard").CombinedOutput(); err != nil {
 		t.Fatalf("go build: %v\n%s", err, out)
 	}
-	if out, err := exec.Command("go", "version", "-m", binary).CombinedOutput(); err != nil || strings.Contains(string(out), "nats-io") || strings.Contains(string(out), "gonum.org/v1/plot") {
-		t.Errorf("it links NATS or the plot library (%v):\n%s", err, out)
+	if out, err := exec.Command("go", "version", "-m", binary).CombinedOutput(); err != nil || strings.Contains(string(out), "nats-io") || strings.Contains(string(out), "gonum.org/v1/plot") || strings.Contains(string(out), "esbuild") {
+		t.Errorf("it links NATS, the plot library or esbuild (%v):\n%s", err, out)
 	}
 	picture := filepath.Join(t.TempDir(), "run.png")
 	for _, c := range []struct {

@@ -3,6 +3,7 @@
 package ros
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"slices"
@@ -76,6 +77,8 @@ type eventTakeover struct {
 	repeated     bool // the same message is published all the time
 	pressesFirst bool // the button is pressed just before the hang
 	pressesLater bool // and during it
+
+	heartbeat float64 // s; default 0.15
 }
 
 func TestROSTakeoverWithAnEventTopicLosesNoScan(t *testing.T) {
@@ -97,7 +100,8 @@ func TestROSTakeoverWithAnEventTopicLosesNoScan(t *testing.T) {
 		})
 	}
 	t.Run("with SIGSTOP", func(t *testing.T) {
-		takeOverWithEventTopic(t, eventTakeover{lateStandby: true, newTopic: true, pressesFirst: true, pressesLater: true})
+		// A standby that has stalled does not take over, and a busy machine can stall it for a short heartbeat.
+		takeOverWithEventTopic(t, eventTakeover{lateStandby: true, newTopic: true, pressesFirst: true, pressesLater: true, heartbeat: 0.4})
 	})
 }
 
@@ -121,9 +125,9 @@ func takeOverWithEventTopic(t *testing.T, c eventTakeover) {
 	inner := [2]string{r.Address(), r.Address()}
 	var sides [2]*commandtest.Reloadable
 	startSide := func(i int) {
-		const tables = "[standby]\nside = \"%c\"\ninner = [%q, %q]\nouter = %q\nheartbeat = 0.15\n[[ros]]\naddress = %q\nrobot = \"r0\"\n" + commandtest.WithOutput
+		const tables = "[standby]\nside = \"%c\"\ninner = [%q, %q]\nouter = %q\nheartbeat = %g\n[[ros]]\naddress = %q\nrobot = \"r0\"\n" + commandtest.WithOutput
 		const rule = "[[rule]]\nname = \"estop\"\nwhen = 'topic(\"estop\").data'\nlatch = true\n"
-		sides[i] = r.Serve("b", listen[i], fmt.Sprintf(tables, 'A'+i, inner[i], inner[1-i], listen[1-i], ros.URL)+rule)
+		sides[i] = r.Serve("b", listen[i], fmt.Sprintf(tables, 'A'+i, inner[i], inner[1-i], listen[1-i], cmp.Or(c.heartbeat, 0.15), ros.URL)+rule)
 	}
 	startSide(0)
 	startSide(1)

@@ -48,8 +48,8 @@ func pointerText[T any](v *T) string {
 
 var decimalNumber = regexp.MustCompile(`^[+-]?(\d+\.?\d*|\.\d+)([eE][+-]?\d+)?$`)
 
-// csvText keeps a spreadsheet from evaluating text.
-func (c Cell) csvText() string {
+// CSVText is Text, escaped so that a spreadsheet does not evaluate it.
+func (c Cell) CSVText() string {
 	switch v := c.Value.(type) {
 	case string:
 		return safetext.Cell(v)
@@ -84,7 +84,7 @@ func (c *CSV) Write(cells []Cell) error {
 	if err := c.WriteHeader(cells); err != nil {
 		return err
 	}
-	return c.writeLine(cells, Cell.csvText)
+	return c.writeLine(cells, Cell.CSVText)
 }
 
 func (c *CSV) writeLine(cells []Cell, text func(Cell) string) error {

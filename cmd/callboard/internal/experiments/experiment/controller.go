@@ -7,6 +7,7 @@ import (
 
 	"callboard/bridge/robots"
 	"callboard/cmd/callboard/internal/experiments/lockstep"
+	"callboard/cmd/callboard/internal/experiments/stage"
 	"callboard/player"
 	"callboard/player/iface"
 )
@@ -36,13 +37,17 @@ type Player struct {
 func (t *trial) startController(e *Experiment) (controller, error) {
 	c := lockstep.Config{
 		Command: t.config.Controller, Seed: t.seed, Env: t.config.combination.environment(), Timeout: t.config.Timeout, Output: t.config.Output,
-		Matching: t.config.matching(), World: t.config.Scenario.Name, Interval: t.world.Interval(), Pace: t.pace,
-		Settings: t.config.Scenario.Robot, Limits: t.config.Scenario.Config.Limits, Stepper: t.stepper, Sent: t.judge.sent, Share: t.share,
+		Matching: t.config.matching(), World: t.config.Scenario.Name, Interval: t.source.Interval(), Pace: t.source.pacer(),
+		Settings: t.config.Scenario.Robot, Limits: t.config.Scenario.Config.Limits, Stepper: t.source, Sent: t.judge.sent, Share: t.share,
 		Hint: t.config.Hint,
 	}
 	if p := t.config.Player; p != nil {
+		ports, err := t.source.ports()
+		if err != nil {
+			return nil, err
+		}
 		return started(lockstep.StartPrograms(lockstep.PlayerConfig{
-			Config: c, Plan: t.config.Plan, Beside: e.beside, EachRobot: p.EachRobot, Port: p.Port, Layouts: p.Layouts,
+			Config: c, Ports: ports, Beside: e.beside, EachRobot: p.EachRobot, Port: p.Port, Layouts: p.Layouts,
 		}))
 	}
 	return started(lockstep.Start(c))
@@ -74,6 +79,9 @@ func (t *trial) controllerWarnings() (all []string) {
 // abort records the error that ended a trial.
 func (r *Result) abort(err error) {
 	r.Outcome, r.Message = Error, err.Error()
+	if f, ok := errors.AsType[*stage.Failure](err); ok {
+		r.PlayerOutput = f.Output
+	}
 	if f, ok := errors.AsType[*lockstep.Failure](err); ok {
 		r.Stderr = f.Stderr
 		if f.Timeout {

@@ -13,6 +13,7 @@ import (
 	"callboard/bridge/recording"
 	"callboard/cmd/callboard/internal/experiments/clips"
 	"callboard/cmd/callboard/internal/experiments/fault"
+	"callboard/cmd/callboard/internal/experiments/stage"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/cmd/callboard/internal/scenarios/worldmap"
 	"callboard/player/server"
@@ -26,6 +27,9 @@ import (
 type Config struct {
 	Scenario *scenario.Scenario // with a world
 	Plan     *simdriver.Plan    // of a Player configuration for that world; default none
+	Variants []*Variant         // one fits each combination, and replaces Scenario, Plan and Layout in its trials; default those
+	Stage    *stage.Launcher    // if set, the trials run on real Stage
+	Layout   *stage.Layout      // of the Player configuration, with Stage
 	Seeds    []uint64
 	Teams    []int // numbers of robots, ascending; default the world as it is
 	Vary     []Variable
@@ -103,19 +107,28 @@ func newExperiment(c Config, team int) (*Experiment, error) {
 	if err != nil {
 		return nil, err
 	}
-	if len(simulation.Robots()) == 0 {
+	robots := simulation.Robots()
+	interval := world.Interval()
+	if c.Stage != nil {
+		robots = c.Layout.Robots
+		interval = c.Layout.Interval
+	}
+	if len(robots) == 0 {
 		return nil, fmt.Errorf("%s has no robots; expected a position model", c.Scenario.World.File)
 	}
-	e := &Experiment{config: c, steps: int64((c.Duration-1)/world.Interval()) + 1}
-	if err := checkPatterns(&c, simulation.Robots()); err != nil && !(c.mayPublish() && errors.Is(err, errNoMatch)) {
+	e := &Experiment{config: c, steps: int64((c.Duration-1)/interval) + 1}
+	if err := checkPatterns(&c, robots); err != nil && !(c.mayPublish() && errors.Is(err, errNoMatch)) {
 		return nil, err
+	}
+	if c.Stage != nil {
+		e.warnings = append(e.warnings, c.Layout.Warnings...)
 	}
 	if err := e.checkFaults(); err != nil {
 		return nil, err
 	}
 	var allRobots []string
 	if !c.mayPublish() { // else see checkSelection
-		allRobots = simulation.Robots()
+		allRobots = robots
 		e.warnings = append(e.warnings, unusedRules(&c, allRobots)...)
 	}
 	floor := scenario.FloorOf(world)
@@ -129,10 +142,10 @@ func newExperiment(c Config, team int) (*Experiment, error) {
 	} else if q != nil {
 		e.warnings = append(e.warnings, q.RuleWarnings()...)
 	}
-	for _, name := range scenario.UnusedTables(c.Scenario.Config, simulation.Robots()) {
+	for _, name := range scenario.UnusedTables(c.Scenario.Config, robots) {
 		e.warnings = append(e.warnings, scenario.UnusedTableText(name, "this world"))
 	}
-	if c.Player != nil && c.Plan == nil {
+	if c.Player != nil && c.Plan == nil && c.Stage == nil {
 		if plan, err := worldmap.Driver(c.Scenario.Name, world); err != nil {
 			e.warnings = append(e.warnings, fmt.Sprintf("map:0 is not served: %v", err))
 		} else {
@@ -148,15 +161,16 @@ func newExperiment(c Config, team int) (*Experiment, error) {
 	return e, nil
 }
 
-// runSeed runs one trial. Recording is much slower than simulating, so a trial without
-// a controller, which is certain to repeat, is recorded only after it has failed.
+// runSeed runs one trial. Recording is much slower than simulating, so a trial that
+// is certain to repeat is recorded only after it has failed.
 func (e *Experiment) runSeed(ctx context.Context, seed uint64) Result {
-	record, controlled := e.config.RecordFailures != "", e.config.Controller != ""
+	record := e.config.RecordFailures != ""
+	repeats := e.config.Controller == "" && e.config.Stage == nil
 	if e.config.RecordPasses {
 		return e.runTrial(ctx, seed, true, e.clips)
 	}
-	result := e.runTrial(ctx, seed, record && controlled, e.clips)
-	if record && !controlled && result.Rule != "" {
+	result := e.runTrial(ctx, seed, record && !repeats, e.clips)
+	if record && repeats && result.Rule != "" {
 		e.stepped.Add(-e.steps)
 		again := e.runTrial(ctx, seed, true, nil)
 		again.Clips, again.LostClips = result.Clips, result.LostClips

@@ -42,7 +42,7 @@ func testWorld(t testing.TB, source string) *worldfile.World {
 }
 
 func in(w *worldfile.World) *scenario.Scenario {
-	return &scenario.Scenario{Config: config.Default(), World: w}
+	return &scenario.Scenario{Config: config.Default(), World: w, Open: scenario.ReadFile}
 }
 
 func runAll(t testing.TB, c Config) ([]Result, string) {

@@ -64,27 +64,27 @@ func checkFault(f fault.Fault, stepper *simdriver.Stepper) error {
 }
 
 // injectFaults puts an injector on each device that a fault matches.
-func (t *trial) injectFaults() {
-	for robot, name := range t.stepper.Robots() {
-		for _, d := range t.stepper.Devices(robot) {
+func (s *simulator) injectFaults() {
+	for robot, name := range s.Robots() {
+		for _, d := range s.Devices(robot) {
 			var faults []fault.Fault
-			for _, f := range t.config.Faults {
-				if f.MatchesRobot(name) && slices.ContainsFunc(t.stepper.Addresses(robot, d.Addr), f.MatchesDevice) {
+			for _, f := range s.config.Faults {
+				if f.MatchesRobot(name) && slices.ContainsFunc(s.Addresses(robot, d.Addr), f.MatchesDevice) {
 					faults = append(faults, f)
 				}
 			}
 			if len(faults) > 0 {
-				t.stepper.Filter(robot, d.Addr, func() simdriver.Filter { return t.newFilter(faults) })
+				s.Filter(robot, d.Addr, func() simdriver.Filter { return s.newFilter(faults) })
 			}
 		}
 	}
 }
 
-func (t *trial) newFilter(faults []fault.Fault) simdriver.Filter {
+func (s *simulator) newFilter(faults []fault.Fault) simdriver.Filter {
 	injector := fault.NewInjector(faults)
 	return func(now float64, update []player.Reading) []player.Reading {
 		delivered, err := injector.Apply(now, update)
-		t.err = cmp.Or(t.err, err)
+		s.err = cmp.Or(s.err, err)
 		return delivered
 	}
 }

@@ -14,7 +14,6 @@ import (
 	"callboard/cmd/callboard/internal/experiments/clips"
 	"callboard/cmd/callboard/internal/experiments/limiting"
 	"callboard/player"
-	"callboard/sim/simdriver"
 	"callboard/subscribe/view"
 )
 
@@ -75,12 +74,12 @@ func checkPatterns(c *Config, robots []string) error {
 }
 
 // newJudging cuts clips unless cutting is nil.
-func newJudging(c *Config, cutting *clips.Run, stepper *simdriver.Stepper, devices func(robot int) []*player.Device) (j judging, err error) {
+func newJudging(c *Config, cutting *clips.Run, names []string, devices func(robot int) []*player.Device) (j judging, err error) {
 	if j.query, err = compile(c); j.query == nil {
 		return j, err
 	}
 	j.run, j.rules = j.query.NewRun(), c.Scenario.Config.Rules
-	for i, name := range stepper.Robots() {
+	for i, name := range names {
 		j.addRobot(cutting, name, c.Scenario.Name, devices(i), 0)
 	}
 	return j, nil

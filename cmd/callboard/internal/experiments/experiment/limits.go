@@ -36,21 +36,26 @@ func (o *orders) take(ready *core.Ready) {
 }
 
 // previewRules shows the rules the first readings before any command, since they would otherwise
-// be blind. A copy of the world takes those readings, so the trial keeps its steps and its digest.
-func (t *trial) previewRules(e *Experiment) error {
+// be blind.
+func (t *trial) previewRules() error {
 	if !slices.ContainsFunc(t.judge.rules, func(r config.Rule) bool { return r.Restricts() }) {
 		return nil
 	}
-	atRest := *t.config
-	atRest.Wander = false
-	atRest.Measures = nil
-	twin := &trial{config: &atRest, seed: t.seed}
-	if err := twin.prepare(e, false); err != nil {
+	still, err := t.source.atRest()
+	if err != nil {
 		return err
 	}
-	for due := t.firstReadingsDue(); twin.world.Time() < due; t.previewSteps++ {
-		twin.stepper.Step(twin)
-		twin.judge.settle(twin.world.Seconds())
+	unmeasured := *t.config
+	unmeasured.Measures = nil
+	twin := &trial{config: &unmeasured, seed: t.seed, source: still}
+	if err := twin.startJudging(); err != nil {
+		return err
+	}
+	for due := t.firstReadingsDue(); still.Time() < due; t.previewSteps++ {
+		if err := still.Step(twin); err != nil {
+			return err
+		}
+		twin.judge.settle(twin.now())
 	}
 	for i, r := range t.judge.robots {
 		r.Core().Preview(twin.judge.robots[i].Core())
@@ -61,7 +66,7 @@ func (t *trial) previewRules(e *Experiment) error {
 // firstReadingsDue returns the time of the slowest device's first reading, or of the tick after it.
 // It does not wait for a device that a limit would take for silent.
 func (t *trial) firstReadingsDue() time.Duration {
-	due := t.world.Interval()
+	due := t.source.Interval()
 	for _, m := range t.config.world.All() {
 		if m.Interval.Seconds() <= input.MinTimeout {
 			due = max(due, m.Interval)
@@ -76,17 +81,18 @@ func (t *trial) firstReadingsDue() time.Duration {
 
 // connectRules makes wandering obey limits and holds, and lets a release name the rules that are still true.
 func (t *trial) connectRules() {
-	names := t.stepper.Robots()
+	names := t.source.Robots()
 	if t.controller != nil && t.judge.limits != nil {
 		t.controller.Motion().Latching = func(robot string) []string {
 			return t.latching(slices.Index(names, robot))
 		}
 	}
-	if !t.config.Wander || t.controller == nil && t.judge.limits == nil {
+	builtIn, canWander := t.source.(*simulator)
+	if !canWander || !t.config.Wander || t.controller == nil && t.judge.limits == nil {
 		return
 	}
 	for i := range names {
-		t.stepper.LimitWandering(i, func(forward, turn float64) (float64, float64) {
+		builtIn.LimitWandering(i, func(forward, turn float64) (float64, float64) {
 			if t.isHeld(i) {
 				return 0, 0
 			}
@@ -112,7 +118,7 @@ func (t *trial) isHeld(robot int) bool {
 	if t.controller == nil { // nobody can release it
 		return t.judge.orders[robot].latched
 	}
-	return t.controller.Motion().Held(t.stepper.Robots()[robot]) != nil
+	return t.controller.Motion().Held(t.source.Robots()[robot]) != nil
 }
 
 // restrict puts the latches and limits that the latest readings call for in force for the next step.
@@ -120,9 +126,9 @@ func (t *trial) restrict() {
 	if t.judge.orders == nil {
 		return
 	}
-	for i, name := range t.stepper.Robots() { // the other robots are published, and take no commands
+	for i, name := range t.source.Robots() { // the other robots are published, and take no commands
 		if t.steps == t.previewSteps {
-			t.judge.robots[i].Core().EndPreview(t.world.Seconds())
+			t.judge.robots[i].Core().EndPreview(t.now())
 		}
 		due := t.judge.orders[i]
 		if t.controller != nil {

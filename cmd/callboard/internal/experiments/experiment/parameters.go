@@ -19,7 +19,7 @@ const (
 	maxRuns         = maxSeeds
 )
 
-// Variable is an environment variable of the controller, and the values that it takes.
+// Variable is an environment variable of the controller or a ${NAME} in the files, and the values that it takes.
 type Variable struct {
 	Name   string
 	Values []string
@@ -41,9 +41,9 @@ func ParseVariable(text string) (Variable, error) {
 	name, list, found := strings.Cut(text, "=")
 	switch {
 	case !found || !variableName.MatchString(name):
-		return Variable{}, errors.New("expected the name of an environment variable and a list, such as SPEED=0.3,0.6")
+		return Variable{}, errors.New("expected a name and a list, such as SPEED=0.3,0.6")
 	case name == TeamParameter:
-		return Variable{}, errors.New("use --team to vary the number of robots")
+		return Variable{}, errors.New("use --team to vary the number of robots in run, or another name")
 	case IsFixedColumn(name):
 		return Variable{}, fmt.Errorf("the results already have a column %s; expected another name, such as %s", name, strings.ToUpper(name))
 	case strings.HasPrefix(name, "CALLBOARD_"):

@@ -21,7 +21,7 @@ func (t *trial) deliverPublished() {
 	if !ok {
 		return
 	}
-	arrival := t.world.Microseconds() + t.world.Interval().Microseconds()
+	arrival := t.stepEnd()
 	now := float64(arrival) / 1e6
 	for _, p := range controller.DeliverPublished(now) {
 		d := p.Device
@@ -53,8 +53,7 @@ func (t *trial) share(robot string, devices []*player.Device, clients *subscribe
 		return false
 	}
 	if i == len(t.judge.robots) {
-		stepEnd := t.world.Microseconds() + t.world.Interval().Microseconds()
-		t.judge.addRobot(t.clips, robot, devices[0].World, devices, float64(stepEnd)/1e6)
+		t.judge.addRobot(t.clips, robot, devices[0].World, devices, float64(t.stepEnd())/1e6)
 	}
 	t.judge.hasClients = true
 	return t.judge.robots[i].Core().Share(clients)
@@ -68,13 +67,13 @@ func (t *trial) recordAt(arrival int64, d *player.Device, record recording.Recor
 }
 
 // robotNames returns the simulated robots, then the published ones. That is the order of the judge's.
-func (t *trial) robotNames() []string { return slices.Concat(t.stepper.Robots(), t.published) }
+func (t *trial) robotNames() []string { return slices.Concat(t.source.Robots(), t.published) }
 
 // indexOf returns a robot's index in robotNames.
 func (t *trial) indexOf(name string) int {
 	if t.indexes == nil {
 		t.indexes = map[string]int{}
-		for i, simulated := range t.stepper.Robots() {
+		for i, simulated := range t.source.Robots() {
 			t.indexes[simulated] = i
 		}
 	}

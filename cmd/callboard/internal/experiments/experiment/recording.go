@@ -177,6 +177,9 @@ func (e *Experiment) checksum() string {
 	sum := sha256.New()
 	fmt.Fprintf(sum, "%x %q %q %d\n", e.filesSum, c.combination, c.Controller, e.steps)
 	fmt.Fprintln(sum, c.Wander, c.Scatter, c.Realtime, c.Faults, *cmp.Or(c.MinCoverage, new(0.0)))
+	if c.Stage != nil {
+		fmt.Fprintln(sum, "stage")
+	}
 	rules, _ := c.Scenario.Rules(c.Rules) // newExperiment has checked them
 	for _, rule := range rules {
 		fmt.Fprintf(sum, "%q %q %q %q %v\n", rule.Name, rule.When, rule.Expect, rule.Robots, rule.For)

@@ -46,6 +46,8 @@ type Result struct {
 	Stderr    string   `json:"stderr,omitempty"` // of the controller
 	Recording string   `json:"recording,omitempty"`
 
+	PlayerOutput string `json:"player_output,omitempty"` // the last lines of a Player process that has failed
+
 	Clips     []clips.File `json:"clips,omitempty"`      // that keep has not deleted
 	LostClips []string     `json:"lost_clips,omitempty"` // why clips, or parts of them, were not written
 
@@ -121,6 +123,9 @@ func (r *Result) Coverage() (lowest judge.Coverage, ok bool) {
 func (r *Result) Details() (lines []string) {
 	for line := range strings.Lines(r.Stderr) {
 		lines = append(lines, "stderr: "+safetext.Line(strings.TrimRight(line, "\r\n")))
+	}
+	for line := range strings.Lines(r.PlayerOutput) {
+		lines = append(lines, "player: "+safetext.Line(strings.TrimRight(line, "\r\n")))
 	}
 	if r.Repeat != "" {
 		lines = append(lines, "repeat: "+r.Repeat)

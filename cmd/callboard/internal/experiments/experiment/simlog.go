@@ -29,8 +29,9 @@ func (l *simulatorLog) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-func (l *simulatorLog) report(r *Result) {
-	if l.count > 0 {
-		r.Warnings = append(r.Warnings, fmt.Sprintf("seed %d: simulator warning 1 of %d: %s", r.Seed, l.count, l.first))
+func (l *simulatorLog) warnings() []string {
+	if l.count == 0 {
+		return nil
 	}
+	return []string{fmt.Sprintf("simulator warning 1 of %d: %s", l.count, l.first)}
 }

@@ -12,20 +12,17 @@ import (
 	"sync/atomic"
 
 	"callboard/bridge/extensions/rules/clip/folder"
-	"callboard/bridge/recording"
 	"callboard/cmd/callboard/internal/experiments/clips"
 )
 
 // Sweep runs every combination of a Config on every seed. One pool of workers serves all
-// combinations, and only the worlds that they are using are in memory.
+// combinations, and only the larger teams that they are using are in memory.
 type Sweep struct {
 	config       Config
 	axes         []Variable
 	combinations int
-	first        *Experiment // of the smallest team
-	files        *recording.World
-	filesSum     []byte
-	clips        *clips.Writer
+	smallest     map[*Variant]*Experiment // of the smallest team
+	hasClips     bool
 	warnings     warnings
 
 	work                   float64 // steps times team size, of all trials
@@ -49,46 +46,70 @@ func New(c Config) (*Sweep, error) {
 	if c.Plan != nil && len(c.Teams) > 0 {
 		return nil, fmt.Errorf("--team cannot change the robots of a Player configuration; run its world, %s, instead", c.Scenario.World.File)
 	}
-	s := &Sweep{config: c, axes: c.Axes()}
+	if len(c.Variants) == 0 {
+		c.Variants = []*Variant{{Scenario: c.Scenario, Plan: c.Plan, Layout: c.Layout}}
+	}
+	s := &Sweep{config: c, axes: c.Axes(), smallest: map[*Variant]*Experiment{}}
 	var err error
 	if s.combinations, err = countCombinations(s.axes, len(c.Seeds)); err != nil {
 		return nil, err
 	}
 	s.config.Jobs = max(min(c.Jobs, s.Runs()), 1)
-	// A pattern or fault that fits the smallest team fits all.
-	if s.first, err = s.prepareTeam(s.teams()[0]); err != nil {
+	store := &folder.Store{}
+	var worldWarnings []string
+	for _, variant := range c.Variants {
+		e, err := s.prepareVariant(variant, store)
+		if err != nil {
+			return nil, variant.explain(err)
+		}
+		s.smallest[variant] = e
+		s.hasClips = e.clips != nil
+		worldWarnings = append(worldWarnings, e.worldWarnings()...)
+	}
+	for i := range s.combinations {
+		steps := s.smallest[c.variantOf(combinationAt(s.axes, i))].steps
+		s.work += float64(steps) * float64(max(s.teamOf(i), 1)) * float64(len(c.Seeds))
+	}
+	s.warnings = newWarnings(&s.config, worldWarnings)
+	return s, nil
+}
+
+// prepareVariant returns the experiment of the smallest team. A pattern or fault that fits that team fits all.
+func (s *Sweep) prepareVariant(variant *Variant, store *folder.Store) (*Experiment, error) {
+	e, err := s.prepareTeam(variant, s.teamOf(0))
+	if err != nil {
 		return nil, err
 	}
-	if s.clips, err = clips.New(c.Scenario, &folder.Store{}); err != nil {
+	if e.clips, err = clips.New(variant.Scenario, store); err != nil {
 		return nil, err
 	}
-	if c.RecordFailures != "" || s.clips != nil {
-		if s.files, err = c.Scenario.Stored(); err != nil {
+	if s.config.RecordFailures != "" || e.clips != nil {
+		if e.files, err = variant.Scenario.Stored(); err != nil {
 			return nil, err
 		}
-		s.filesSum = sumFiles(s.files)
+		e.filesSum = sumFiles(e.files)
 	}
-	runsPerTeam := s.Runs() / len(s.teams())
-	for _, team := range s.teams() {
-		s.work += float64(s.first.steps) * float64(max(team, 1)) * float64(runsPerTeam)
-	}
-	s.warnings = newWarnings(&s.config, s.first.worldWarnings())
-	return s, nil
+	return e, nil
 }
 
 // Runs returns the number of trials.
 func (s *Sweep) Runs() int { return s.combinations * len(s.config.Seeds) }
 
-// teams returns the sizes of the teams, or 0 for the world as it is.
-func (s *Sweep) teams() []int {
-	if len(s.config.Teams) == 0 {
-		return []int{0}
+// teamOf returns the size of a combination's team, or 0 for the world as it is.
+func (s *Sweep) teamOf(combination int) int {
+	teams := s.config.Teams
+	if len(teams) == 0 {
+		return 0
 	}
-	return s.config.Teams
+	return teams[combination/(s.combinations/len(teams))]
 }
 
-func (s *Sweep) prepareTeam(team int) (*Experiment, error) {
-	e, err := newExperiment(s.config, team)
+func (s *Sweep) prepareTeam(variant *Variant, team int) (*Experiment, error) {
+	c := s.config
+	c.Scenario = variant.Scenario
+	c.Plan = variant.Plan
+	c.Layout = variant.Layout
+	e, err := newExperiment(c, team)
 	if err != nil && team > 0 {
 		return nil, fmt.Errorf("with --team %d: %w", team, err)
 	}
@@ -110,6 +131,12 @@ func (s *Sweep) Run(ctx context.Context, take func(Result) error) error {
 	if dir := s.config.RecordFailures; dir != "" {
 		if err := os.MkdirAll(dir, 0o777); err != nil {
 			return fmt.Errorf("cannot record: %w", err)
+		}
+	}
+	if launcher := s.config.Stage; launcher != nil {
+		defer launcher.Close()
+		if err := launcher.Open(ctx); err != nil {
+			return err
 		}
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
@@ -144,20 +171,24 @@ func (s *Sweep) Run(ctx context.Context, take func(Result) error) error {
 }
 
 func (s *Sweep) dispatch(ctx context.Context, waiting chan<- job) (err error) {
-	perTeam := s.combinations / len(s.teams())
-	ofTeam := s.first
+	prepared := maps.Clone(s.smallest) // of the current team
 	for combination := range s.combinations {
-		team := s.teams()[combination/perTeam]
-		if combination > 0 && combination%perTeam == 0 {
-			if ofTeam, err = s.prepareTeam(team); err != nil {
-				return err
+		team := s.teamOf(combination)
+		if combination > 0 && team != s.teamOf(combination-1) {
+			clear(prepared)
+		}
+		values := combinationAt(s.axes, combination)
+		variant := s.config.variantOf(values)
+		if prepared[variant] == nil {
+			if prepared[variant], err = s.prepareTeam(variant, team); err != nil {
+				return variant.explain(err)
 			}
 		}
-		e := *ofTeam
-		e.config.combination = combinationAt(s.axes, combination)
-		e.files = s.files
-		e.filesSum = s.filesSum
-		e.clips = s.clips
+		e := *prepared[variant]
+		e.config.combination = values
+		e.files = s.smallest[variant].files
+		e.filesSum = s.smallest[variant].filesSum
+		e.clips = s.smallest[variant].clips
 		e.stepped = stepCounter{&s.done, int64(max(team, 1))}
 		for i, seed := range s.config.Seeds {
 			select {
@@ -194,7 +225,7 @@ func (s *Sweep) deliverInOrder(finished <-chan job, deliver func(job)) {
 	next := 0
 	for j := range finished {
 		early[j.index] = j
-		for s.clips == nil && early[next].experiment != nil {
+		for !s.hasClips && early[next].experiment != nil {
 			deliver(early[next])
 			delete(early, next)
 			next++

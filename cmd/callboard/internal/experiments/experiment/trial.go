@@ -10,28 +10,21 @@ import (
 	"callboard/cmd/callboard/internal/experiments/clips"
 	"callboard/cmd/callboard/internal/experiments/lockstep"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
-	"callboard/internal/cores"
 	"callboard/player"
-	"callboard/sim"
-	"callboard/sim/simdriver"
 )
 
-// trial is the run of one seed. It distributes the readings of its stepper.
+// trial is the run of one seed. It distributes the readings of its source.
 type trial struct {
 	config     *Config
 	seed       uint64
-	world      *sim.World
-	stepper    *simdriver.Stepper
+	source     source // nil if it has not started
 	judge      judging
 	settings   []func(*player.Device) *player.Device // by robot; see annotator
-	odometer   odometer
-	robots     []recording.Motion // at the end
+	robots     []recording.Motion                    // at the end
 	digest     digest
-	log        simulatorLog
 	controller controller      // nil without one
 	recording  *trialRecording // nil without one
 	clips      *clips.Run      // nil without any
-	pace       *lockstep.Pace  // nil without Realtime
 	steps      int64
 	err        error // the first within a step
 
@@ -51,31 +44,36 @@ func (e *Experiment) runTrial(ctx context.Context, seed uint64, record bool, w *
 		t.clips = w.NewRun(clips.Config{Label: c.fileStem(seed), Jobs: c.Jobs, Experiment: e.checksum(), Parameters: r.Parameters})
 	}
 	now := 0.0
-	err := t.prepare(e, record)
+	err := t.prepare(ctx, e, record)
 	if err == nil {
 		err = t.run(ctx, e)
 		if err == nil {
 			err = t.checkSelection(&r)
 		}
-		now = t.world.Seconds()
+		now = t.now()
 		if t.controller != nil {
 			r.Warnings = append(r.Warnings, t.controllerWarnings()...)
 		}
-		if t.pace != nil && t.pace.Warning() != "" {
-			r.Warnings = append(r.Warnings, fmt.Sprintf("seed %d: %s", seed, t.pace.Warning()))
+		for _, warning := range t.source.warnings() {
+			r.Warnings = append(r.Warnings, fmt.Sprintf("seed %d: %s", seed, warning))
 		}
-		t.log.report(&r)
-		t.odometer.report(&r, err == nil && len(t.config.Rules)+len(t.judge.rules) > 0)
+		driven := t.source.odometer()
+		driven.report(&r, t.config.Robots, err == nil && len(t.config.Rules)+len(t.judge.rules) > 0)
 		verdict := t.judge.verdict(now)
 		if t.judge.query != nil {
 			r.Warnings = append(r.Warnings, t.judge.query.GuessWarnings(t.judge.robots)...)
 		}
-		t.robots = t.odometer.motions()
+		t.robots = driven.motions()
 		if t.config.PerRobot {
 			r.Robots = t.robotResults(verdict)
 		}
 		if r.measured(verdict); err == nil {
 			r.decide(&t.judge, verdict, now)
+		}
+	}
+	if t.source != nil {
+		if err := t.source.Close(); err != nil {
+			r.Warnings = append(r.Warnings, fmt.Sprintf("seed %d: %v", seed, err))
 		}
 	}
 	if err != nil {
@@ -94,47 +92,37 @@ func (e *Experiment) runTrial(ctx context.Context, seed uint64, record bool, w *
 	return r
 }
 
-func (t *trial) prepare(e *Experiment, record bool) (err error) {
+func (t *trial) prepare(ctx context.Context, e *Experiment, record bool) (err error) {
 	if err := t.config.Scenario.World.MissingObstacles.First(); err != nil {
 		return fmt.Errorf("the world is incomplete, so collisions would go unnoticed: %w", err)
 	}
-	if t.world, err = sim.New(sim.Config{World: t.config.world, Seed: t.seed}); err != nil {
+	if t.source, err = t.startSource(ctx, e); err != nil {
 		return err
 	}
-	t.world.SetWorkers(cores.All() / cores.Count(t.config.Jobs)) // those that other trials leave free
-	if e.floor != nil {
-		if err := e.floor.scatter(t.world, t.seed); err != nil {
-			return err
-		}
-	}
-	simulation := simdriver.Config{World: t.world, Wander: t.config.Wander, Seed: t.seed, Logger: t.log.logger()}
-	if t.stepper, err = simdriver.NewStepper(simulation, t.config.Scenario.Name, t.config.Plan); err != nil {
-		return err
-	}
-	t.injectFaults()
-	t.odometer = newOdometer(t.world, t.stepper.Robots(), t.config.Robots)
-	for _, name := range t.stepper.Robots() {
-		t.settings = append(t.settings, annotator(t.config.Scenario, name, t.stepper.Devices(len(t.settings))))
-	}
-	if t.judge, err = newJudging(t.config, t.clips, t.stepper, t.devices); err != nil || !record {
+	if err := t.startJudging(); err != nil || !record {
 		return err
 	}
 	if t.recording, err = newRecording(t.config, e.files, t.seed); err != nil {
 		return fmt.Errorf("cannot record: %w", err)
 	}
-	for i := range t.stepper.Robots() {
+	for i := range t.source.Robots() {
 		devices := t.devices(i)
 		t.recording.write(devices[0], recording.Record{Kind: recording.Up, Devices: devices})
 	}
 	return nil
 }
 
-func (t *trial) run(ctx context.Context, e *Experiment) (err error) {
-	if err := t.previewRules(e); err != nil {
-		return err
+func (t *trial) startJudging() (err error) {
+	for robot, name := range t.source.Robots() {
+		t.settings = append(t.settings, annotator(t.config.Scenario, name, t.source.Devices(robot)))
 	}
-	if t.config.Realtime {
-		t.pace = lockstep.NewPace(t.world.Interval())
+	t.judge, err = newJudging(t.config, t.clips, t.source.Robots(), t.devices)
+	return err
+}
+
+func (t *trial) run(ctx context.Context, e *Experiment) (err error) {
+	if err := t.previewRules(); err != nil {
+		return err
 	}
 	if t.config.Controller != "" {
 		if t.controller, err = t.startController(e); err != nil {
@@ -148,32 +136,40 @@ func (t *trial) run(ctx context.Context, e *Experiment) (err error) {
 	}
 	for err == nil && t.steps < e.steps {
 		t.deliverPublished()
-		t.stepper.Step(t)
-		t.judge.settle(t.world.Seconds())
-		t.odometer.step(t.world.Interval().Seconds())
+		if err := t.source.Step(t); err != nil {
+			return err
+		}
+		t.judge.settle(t.now())
 		t.steps++
 		e.stepped.Add(1)
 		if err = cmp.Or(t.err, ctx.Err()); err != nil {
 			break
 		}
-		if t.pace != nil {
-			t.pace.Stepped(time.Now())
-		}
 		if t.controller != nil {
-			t.controller.Stepped(t.world.Seconds(), t.steps == e.steps)
+			t.controller.Stepped(t.now(), t.steps == e.steps)
 		}
 		if t.restrict(); t.controller != nil {
 			err = t.controller.Await(ctx)
-		} else if t.pace != nil {
-			err = t.pace.Wait(ctx)
+		} else if pacer := t.source.pacer(); pacer != nil {
+			err = awaitStep(ctx, pacer)
 		}
 	}
 	return err
 }
 
+// awaitStep returns when the next step of a trial without a controller is due.
+func awaitStep(ctx context.Context, pacer lockstep.Pacer) error {
+	select {
+	case <-pacer.Due():
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
 // devices returns a robot's devices with its settings applied.
 func (t *trial) devices(robot int) []*player.Device {
-	all := t.stepper.Devices(robot)
+	all := t.source.Devices(robot)
 	for i, d := range all {
 		all[i] = t.settings[robot](d)
 	}
@@ -203,7 +199,7 @@ func (t *trial) Changed(robot int, d *player.Device) {
 		t.controller.Changed(d)
 	}
 	if t.recording != nil {
-		t.recording.write(d, recording.Record{Kind: recording.Known, Device: d, Header: player.Header{Timestamp: t.world.Seconds()}})
+		t.recording.write(d, recording.Record{Kind: recording.Known, Device: d, Header: player.Header{Timestamp: t.now()}})
 	}
 }
 
@@ -216,7 +212,7 @@ func (t *trial) Arrive(robot int, r player.Reading) {
 	if t.controller != nil {
 		r.Payload = t.controller.Correct(r)
 	}
-	arrival := t.world.Microseconds() // later than the stamp if the device lags or is frozen
+	arrival := t.source.Time().Microseconds() // later than the stamp if the device lags or is frozen
 	t.judge.arrive(robot, r, arrival)
 	if t.controller != nil {
 		t.controller.Arrive(r)

@@ -118,7 +118,10 @@ func (w *warnings) list() []string {
 
 // idleSeeds warns of combinations whose seeds all gave the same readings.
 func (w *warnings) idleSeeds() []string {
-	const advice = "use --scatter, sensor noise, or CALLBOARD_SEED in the controller"
+	advice := "use --scatter, sensor noise, or CALLBOARD_SEED in the controller"
+	if w.config.Stage != nil {
+		advice = "use CALLBOARD_SEED in the controller" // Stage's sensor noise repeats
+	}
 	var idle []int
 	for index, trace := range w.combinations {
 		if trace.runs > 1 && !trace.seedsMatter {
@@ -138,9 +141,6 @@ func (w *warnings) idleSeeds() []string {
 
 // idleVariables warns of each variable whose values all gave the same results.
 func (w *warnings) idleVariables() (all []string) {
-	if w.config.Controller == "" {
-		return nil // the caller has warned
-	}
 	stride := 1 // between combinations that differ by one value of the variable
 	for _, v := range slices.Backward(w.config.Vary) {
 		compared := false
@@ -152,7 +152,11 @@ func (w *warnings) idleVariables() (all []string) {
 				differs = differs || previous.checksum != trace.checksum
 			}
 		}
-		if compared && !differs {
+		switch {
+		case !compared || differs:
+		case w.config.IsInFiles(v.Name):
+			all = append(all, fmt.Sprintf("--vary %s made no difference, although the files use ${%[1]s}", v.Name))
+		case w.config.Controller != "": // else the caller has warned
 			all = append(all, fmt.Sprintf("--vary %s made no difference; if the controller's command has $%[1]s, put the command in single quotes", v.Name))
 		}
 		stride *= len(v.Values)

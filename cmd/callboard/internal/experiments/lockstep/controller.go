@@ -27,7 +27,6 @@ import (
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots"
 	"callboard/player"
-	"callboard/sim/simdriver"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 )
@@ -38,18 +37,29 @@ const DefaultTimeout = 30 * time.Second
 // stepHintWait is how long a connected controller may go without a first step before Config.Hint is called.
 const stepHintWait = 3 * time.Second
 
+// Stepper is the simulator of a run, as its controller sees it. robot is an index in Robots.
+type Stepper interface {
+	Robots() []string
+	// Devices returns a robot's current devices. Its base is first.
+	Devices(robot int) []*player.Device
+	// Handle applies a command or request. It returns the decoded answer, and false for a refusal.
+	Handle(robot int, h player.Header, body any) (answer any, ok bool)
+	// Clock returns the simulated time in s.
+	Clock() float64
+}
+
 // Config describes a controller and its world.
 type Config struct {
-	Command  string             // a shell command line
-	Seed     uint64             // passed as CALLBOARD_SEED
-	Env      []string           // further variables, as NAME=VALUE
-	Timeout  time.Duration      // wall time for starting, for each step and for exiting
-	Output   io.Writer          // receives the process's stdout and stderr; default: nobody
-	Matching subscribe.Config   // zones and proximity settings of its subscriptions
-	World    string             // the world's name
-	Stepper  *simdriver.Stepper // its robots take the commands
-	Interval time.Duration      // of a step
-	Pace     *Pace              // if set, the world waits for the controller only before the first step
+	Command  string           // a shell command line
+	Seed     uint64           // passed as CALLBOARD_SEED
+	Env      []string         // further variables, as NAME=VALUE
+	Timeout  time.Duration    // wall time for starting, for each step and for exiting
+	Output   io.Writer        // receives the process's stdout and stderr; default: nobody
+	Matching subscribe.Config // zones and proximity settings of its subscriptions
+	World    string           // the world's name
+	Stepper  Stepper          // its robots take the commands
+	Interval time.Duration    // of a step
+	Pace     Pacer            // if set, the world waits for the controller only before the first step
 	// Settings returns a robot's base, speed limits and command timeout. Nil means the defaults.
 	Settings func(robot string) config.Robot
 	// Sent takes each command that a robot, by index, has accepted. Default: nobody does.
@@ -185,7 +195,7 @@ func open(cfg Config) (*Controller, error) {
 func (c *Controller) addRobot(name, world string, devices []*player.Device) *robot {
 	r := &robot{name: name, world: world, devices: devices}
 	r.session = c.offline.NewSession(subscribe.SessionConfig{
-		Robot: name, World: world, Initial: true, Emit: c.notify, Failed: c.failed, Sight: c.blind.Sighted, Arrival: c.stepEnd,
+		Robot: name, World: world, Initial: true, Pack: true, Emit: c.notify, Failed: c.failed, Sight: c.blind.Sighted, Arrival: c.stepEnd,
 	})
 	c.blind.Add(name, r.session)
 	r.shared = c.config.Share != nil && c.config.Share(name, slices.Clone(devices), r.session)

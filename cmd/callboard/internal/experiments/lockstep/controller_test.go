@@ -104,7 +104,7 @@ func run(ctx context.Context, config Config) error {
 		}
 		stepper.Step(receiver{c})
 		if config.Pace != nil {
-			config.Pace.Stepped(time.Now())
+			config.Pace.(*Pace).Stepped(time.Now())
 		}
 		c.Stepped(world.Time().Seconds(), i == 7)
 	}

@@ -1,10 +1,15 @@
 package lockstep
 
 import (
-	"context"
 	"fmt"
 	"time"
 )
+
+// Pacer decides when a world that does not wait for its controller takes its next step.
+type Pacer interface {
+	// Due returns a channel that is ready when that step is due.
+	Due() <-chan time.Time
+}
 
 // Pace schedules the steps of a run by the wall clock, from its first step on.
 type Pace struct {
@@ -31,15 +36,8 @@ func (p *Pace) Stepped(now time.Time) {
 	}
 }
 
-// Wait returns when the next step is due. It is for a run without a controller.
-func (p *Pace) Wait(ctx context.Context) error {
-	select {
-	case <-time.After(time.Until(p.due)):
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-}
+// Due implements Pacer.
+func (p *Pace) Due() <-chan time.Time { return time.After(time.Until(p.due)) }
 
 // Warning describes a world that fell well behind the clock, or is empty.
 func (p *Pace) Warning() string {

@@ -14,15 +14,32 @@ import (
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/server"
-	"callboard/sim/simdriver"
 	"callboard/subscribe/protocol"
 )
+
+// Port is a Player port of the simulator.
+type Port struct {
+	Number  int           // orders the ports, and gives their distances
+	Driver  server.Driver // opens and publishes the devices; it must be server.Capable
+	Devices []PortDevice
+	// Apply is Stepper.Handle for a device of this port.
+	Apply func(h player.Header, body any) (answer any, ok bool)
+}
+
+// PortDevice is a device of a Port.
+type PortDevice struct {
+	Addr   player.Addr // its interface and index
+	Driver string
+	Robot  int  // an index in Stepper.Robots, or -1
+	IsBase bool // it is that robot's own position2d
+}
 
 // port is the server.Driver of a Player port. It puts the motion owner between the programs
 // and the simulator's driver.
 type port struct {
 	server.Driver
 	run     *Programs
+	handle  func(h player.Header, body any) (answer any, ok bool) // Port.Apply
 	server  *server.Server
 	number  int // as planned
 	devices map[player.Addr]*device
@@ -45,27 +62,9 @@ func bare(a player.Addr) player.Addr { return player.Addr{Interf: a.Interf, Inde
 
 func portOf(l net.Listener) int { return l.Addr().(*net.TCPAddr).Port }
 
-// plannedPorts returns the ports to serve.
-func (p *Programs) plannedPorts() (all []simdriver.PlannedPort, err error) {
-	if p.config.Plan != nil {
-		return p.config.Plan.Ports, nil
-	}
-	for i := range p.config.Stepper.Robots() {
-		devices, err := p.config.Stepper.PortOf(i)
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, simdriver.PlannedPort{Port: i, Devices: devices})
-	}
-	return all, nil
-}
-
 // openPorts listens on the ports, those with robots first, and assigns each to a program.
 func (p *Programs) openPorts() error {
-	ports, err := p.newPorts()
-	if err != nil {
-		return err
-	}
+	ports := p.newPorts()
 	slices.SortFunc(ports, func(a, b *port) int { return cmp.Or(min(len(b.robots), 1)-min(len(a.robots), 1), a.number-b.number) })
 	if p.config.EachRobot && len(ports[0].robots) == 0 {
 		return errors.New("--each-robot: the Player configuration serves no position2d")
@@ -110,25 +109,18 @@ func (p *Programs) openPorts() error {
 }
 
 // newPorts makes the drivers of the ports, and a motion owner for each robot.
-func (p *Programs) newPorts() (ports []*port, err error) {
+func (p *Programs) newPorts() (ports []*port) {
 	stepper := p.config.Stepper
-	planned, err := p.plannedPorts()
-	if err != nil {
-		return nil, err
-	}
 	owned := make([][]*player.Device, len(stepper.Robots())) // by robot; the base is first
 	routes := make([]map[player.Addr]*device, len(owned))
 	for i := range owned {
 		owned[i], routes[i] = stepper.Devices(i)[:1], map[player.Addr]*device{}
 	}
-	for _, plan := range planned {
-		port := &port{run: p, number: plan.Port, devices: map[player.Addr]*device{}}
-		if port.Driver, err = stepper.Serve(plan.Devices); err != nil {
-			return nil, err
-		}
+	for _, plan := range p.config.Ports {
+		port := &port{Driver: plan.Driver, run: p, handle: plan.Apply, number: plan.Number, devices: map[player.Addr]*device{}}
 		for _, served := range plan.Devices {
-			robot, base := stepper.RobotOf(served)
-			d := &device{port: port, addr: player.Addr{Interf: served.Interf, Index: served.Index}, robot: robot}
+			robot := served.Robot
+			d := &device{port: port, addr: served.Addr, robot: robot}
 			if port.devices[d.addr] = d; robot < 0 {
 				d.model = d.addr.String()
 				continue
@@ -136,7 +128,7 @@ func (p *Programs) newPorts() (ports []*port, err error) {
 			if d.model = stepper.Robots()[robot]; !robots.Movable(d.addr.Interf) {
 				continue
 			}
-			if d.owned.Interf = d.addr.Interf; !base {
+			if d.owned.Interf = d.addr.Interf; !served.IsBase {
 				for slices.ContainsFunc(owned[robot], func(o *player.Device) bool { return bare(o.Addr) == d.owned }) {
 					d.owned.Index++
 				}
@@ -161,14 +153,14 @@ func (p *Programs) newPorts() (ports []*port, err error) {
 			return p.config.handle(i, h, body)
 		})
 	}
-	return ports, nil
+	return ports
 }
 
 // apply passes a message to the simulator.
 func (d *device) apply(h player.Header, body any) (answer any, ok bool) {
 	c := &d.port.run.config
 	h.Addr = d.addr
-	answer, ok = c.Stepper.Apply(d.port.Driver, h, body)
+	answer, ok = d.port.handle(h, body)
 	if ok && h.Type == player.Command && c.Sent != nil && d.robot >= 0 {
 		c.Sent(d.robot, h, body)
 	}

@@ -15,15 +15,14 @@ import (
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/server"
-	"callboard/sim/simdriver"
 )
 
 // PlayerConfig describes unmodified Player programs and their world. Matching and Limits
 // of Config have no effect.
 type PlayerConfig struct {
 	Config
-	Plan      *simdriver.Plan // the ports of a Player configuration; nil: one for each robot
-	Beside    []server.Driver // on each port, if there is no Plan
+	Ports     []Port
+	Beside    []server.Driver // on each port
 	Layouts   iface.Version   // that the programs expect
 	EachRobot bool            // start one copy of Command for each robot
 	Port      int             // the first port; 0: free ones

@@ -17,12 +17,12 @@ func (p *Programs) serveUntilDue(ctx context.Context) error {
 		}
 	}
 	p.flush(p.stepped)
-	p.timer.Reset(time.Until(p.config.Pace.due))
+	due := p.config.Pace.Due()
 	for p.failure == nil {
 		select {
 		case event := <-p.events:
 			event()
-		case <-p.timer.C:
+		case <-due:
 			p.catchUp()
 			return p.advance()
 		case <-ctx.Done():
@@ -34,7 +34,7 @@ func (p *Programs) serveUntilDue(ctx context.Context) error {
 
 // serveUntilDue is Await between two steps of a paced run.
 func (c *Controller) serveUntilDue(ctx context.Context) error {
-	due := time.After(time.Until(c.config.Pace.due))
+	due := c.config.Pace.Due()
 	exited := c.process.exited
 	for {
 		select {

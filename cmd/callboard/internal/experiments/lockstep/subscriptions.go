@@ -168,7 +168,7 @@ func (c *Controller) notify(m *subscribe.Matched) {
 			continue
 		}
 		to.seq++
-		n := protocol.Notify{Source: to.sequence, Seq: to.seq, Robot: m.Device.Robot, Interface: m.Interface, Index: m.Index, Time: m.Time}
+		n := protocol.Notify{Source: to.sequence, Seq: to.seq, Robot: m.Device.Robot, Interface: m.Interface, Index: m.Index, Time: m.Time, Trial: m.Trial}
 		for _, s := range matches.Subscriptions {
 			n.Subscriptions = append(n.Subscriptions, protocol.Matched{ID: s.ID, State: s.State, Values: s.Values, Blind: s.Blind})
 		}

@@ -36,6 +36,10 @@ func (b *brokerSource) listed(r *brokerRobot, d *player.Device) {
 		a.Source, a.Pending, a.Correction = was.Source, was.Pending, was.Correction
 		a.Carried = was.Carried
 	}
+	if r.up { // the list may be ahead of the readings
+		d.Annotation.Trial = old.Annotation.Trial
+		d.Annotation.Resetting = old.Annotation.Resetting
+	}
 	if !reflect.DeepEqual(d, old) {
 		b.update(r, d)
 	}

@@ -2,8 +2,6 @@ package brokerfeed
 
 import (
 	"context"
-	"encoding/json"
-	"errors"
 	"maps"
 	"math"
 	"slices"
@@ -11,16 +9,15 @@ import (
 	"sync"
 	"time"
 
-	"callboard/bridge/node"
-	"callboard/bridge/recording"
 	callboard "callboard/clients/go"
 	"callboard/subscribe/protocol"
 )
 
 const (
-	patience        = 10 * time.Second       // without an awaited reading, after which the rest counts as lost
-	askInterval     = 500 * time.Millisecond // between an incomplete answer and the next question
-	waitNoticeAfter = time.Second            // of waiting
+	patience         = 10 * time.Second       // without a sign of an awaited source, after which the rest counts as lost
+	askInterval      = 500 * time.Millisecond // between two questions for the last numbers
+	waitNoticeAfter  = time.Second            // of waiting
+	progressInterval = 10 * time.Second       // between two reports of a long wait
 )
 
 // endOfSequence is what has been received of a source that has ended.
@@ -46,18 +43,13 @@ type heldEvent struct {
 	arrivedAt time.Time
 }
 
-// lastNumbers is a reply of the client's broker.
-type lastNumbers struct {
-	brokers       []node.Numbering
-	isUnsupported bool
-}
-
 // awaitEnd records the readings that are in flight, or else marks their loss.
 func (b *brokerSource) awaitEnd(ctx context.Context) {
 	ctx, cancel := context.WithCancel(ctx)
 	var asking sync.WaitGroup
 	defer asking.Wait()
 	defer cancel()
+	b.stoppedAt = time.Now()
 	e := &ending{
 		brokerSource: b, last: map[string]uint64{}, unsupported: map[string]bool{},
 		deadline: time.Now().Add(patience), giveUp: time.AfterFunc(patience, cancel),
@@ -71,7 +63,7 @@ func (b *brokerSource) awaitEnd(ctx context.Context) {
 		asking.Go(func() { stopMatching(ctx, b.client, s.ID) })
 	}
 	replies := make(chan lastNumbers)
-	asking.Go(func() { askForLastNumbers(ctx, b.client, replies) })
+	asking.Go(func() { askForLastNumbers(ctx, b.client, askInterval, replies) })
 	e.wait(ctx, replies)
 	e.releaseHeld(ctx)
 	e.report()
@@ -83,38 +75,25 @@ func stopMatching(ctx context.Context, client *callboard.Client, id string) {
 	_, _ = client.Update(ctx, callboard.Update{ID: id, Condition: new("false")}) // without it, a gap reports any eviction
 }
 
-// askForLastNumbers asks until ctx ends, since a broker that is unreachable may return.
-func askForLastNumbers(ctx context.Context, client *callboard.Client, replies chan<- lastNumbers) {
-	for ctx.Err() == nil {
-		var reply lastNumbers
-		list, err := client.List(ctx, protocol.SequencesOf+client.ID())
-		if refusal, ok := errors.AsType[*callboard.Error](err); ok {
-			reply.isUnsupported = refusal.Code == protocol.BadMessage
-		}
-		if reply.isUnsupported || err == nil && json.Unmarshal(list, &reply.brokers) == nil {
-			select {
-			case replies <- reply:
-			case <-ctx.Done():
-			}
-		}
-		select {
-		case <-time.After(askInterval):
-		case <-ctx.Done():
-		}
-	}
-}
-
 func (e *ending) wait(ctx context.Context, replies <-chan lastNumbers) {
 	events := e.client.Events()
 	notice := time.After(waitNoticeAfter)
+	progress := time.NewTicker(progressInterval)
+	defer progress.Stop()
 	for !e.isComplete() {
 		select {
 		case <-ctx.Done():
 			return
 		case <-notice:
 			e.log.Warn("waiting for the last readings; Ctrl-C stops waiting, and marks them as lost")
+		case <-progress.C:
+			e.logProgress()
 		case reply := <-replies:
+			e.takeSamples(reply)
 			e.takeReply(reply)
+			if e.awaitsReachableSource(reply) {
+				e.prolong(time.Now())
+			}
 			e.releaseHeld(ctx)
 		case event, isOpen := <-events:
 			if !isOpen {
@@ -123,8 +102,62 @@ func (e *ending) wait(ctx context.Context, replies <-chan lastNumbers) {
 			e.held = append(e.held, heldEvent{event, time.Now()})
 			if e.isAnswered {
 				e.releaseHeld(ctx)
+			} else { // the reply may be behind these events
+				e.prolong(time.Now())
 			}
 		}
+	}
+}
+
+// prolong takes a time at which an awaited source was reachable.
+func (e *ending) prolong(reachableAt time.Time) {
+	e.deadline = later(e.deadline, reachableAt.Add(patience))
+	e.giveUp.Reset(time.Until(e.deadline))
+}
+
+// awaitsReachableSource reports whether a reply shows that missing notifications can still arrive.
+// On a shared link, they may follow minutes of another client's.
+func (e *ending) awaitsReachableSource(reply lastNumbers) bool {
+	for _, answer := range reply.brokers {
+		for _, sequence := range answer.Sequences {
+			if last, hasLast := e.last[sequence.Source]; hasLast && e.received[sequence.Source] < last {
+				return true
+			}
+		}
+	}
+	lateBrokers := e.lateBrokers()
+	return slices.ContainsFunc(reply.unlisted, func(broker string) bool {
+		_, isLate := lateBrokers[broker]
+		return isLate
+	})
+}
+
+// lateBrokers returns the brokers that are awaited, each with the time from which its readings
+// are missing, or zero if that is unknown.
+func (e *ending) lateBrokers() map[string]time.Time {
+	late := map[string]time.Time{}
+	for source := range e.received {
+		broker := brokerOf(source)
+		if !e.isPending(source) || e.unsupported[broker] {
+			continue
+		}
+		missingFrom := e.completeUntil(source)
+		if other, hasOther := late[broker]; hasOther {
+			missingFrom = earlier(missingFrom, other)
+		}
+		late[broker] = missingFrom
+	}
+	return late
+}
+
+func (e *ending) logProgress() {
+	late := e.lateBrokers()
+	for _, broker := range slices.Sorted(maps.Keys(late)) {
+		about := []any{"broker", broker}
+		if missingFrom := late[broker]; !missingFrom.IsZero() {
+			about = append(about, "missing", e.stoppedAt.Sub(missingFrom).Round(time.Second))
+		}
+		e.log.Warn("still waiting for the last readings", about...)
 	}
 }
 
@@ -157,12 +190,10 @@ func (e *ending) releaseHeld(ctx context.Context) {
 			e.received[source] = max(first, e.received[source])
 			continue
 		}
-		// Without a last number, readings could prolong the wait forever.
-		if deadline := held.arrivedAt.Add(patience); hasLast && first > 0 && deadline.After(e.deadline) {
-			e.deadline = deadline
-			e.giveUp.Reset(time.Until(deadline))
+		if hasLast && first > 0 {
+			e.prolong(held.arrivedAt)
 		}
-		if err := e.take(ctx, held.event); err != nil && ctx.Err() == nil {
+		if err := e.takeArrived(ctx, held.event, held.arrivedAt); err != nil && ctx.Err() == nil {
 			e.log.Warn("an event at the end of the recording is skipped", "err", err)
 		}
 	}
@@ -193,37 +224,28 @@ func (e *ending) isPending(source string) bool {
 }
 
 func (e *ending) isComplete() bool {
-	for source := range e.received {
-		if e.isPending(source) && !e.unsupported[brokerOf(source)] {
-			return false
-		}
-	}
-	return e.isAnswered
+	return e.isAnswered && len(e.lateBrokers()) == 0
 }
 
 // report marks the robots of the brokers whose last readings have not arrived.
 func (e *ending) report() {
 	old := map[string]bool{}
-	late := map[string]bool{}
 	for source := range e.received {
-		switch broker := brokerOf(source); {
-		case !e.isPending(source):
-		case e.unsupported[broker]:
+		if broker := brokerOf(source); e.isPending(source) && e.unsupported[broker] {
 			old[broker] = true
-		default:
-			late[broker] = true
 		}
 	}
 	if len(old) > 0 {
 		e.log.Warn("the end of the recording is unconfirmed, because a broker of 0.8 does not report its last readings; upgrade it",
 			"brokers", strings.Join(slices.Sorted(maps.Keys(old)), " "))
 	}
+	late := e.lateBrokers()
 	if len(late) == 0 {
 		return
 	}
 	brokers := slices.Sorted(maps.Keys(late))
-	e.log.Warn("the recording may lack the last readings of a broker that is slow or unreachable; see callboard status", "brokers", strings.Join(brokers, " "))
+	e.log.Warn("stopped waiting for the last readings of a broker that is slow or unreachable; see callboard status", "brokers", strings.Join(brokers, " "))
 	for _, broker := range brokers {
-		e.markLoss(recording.UnconfirmedEnd, e.robotsAffectedBy(broker))
+		e.markMissingEnd(broker, late[broker])
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"math"
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -19,39 +20,44 @@ import (
 // outcome is what a feed has put, and logged.
 type outcome struct {
 	spans   map[string]float64 // s from each robot's first reading to its last
+	drifts  map[string]float64 // s by which each robot's log times have left its timestamps, at most
 	losses  string
+	log     string
 	warning string // of missing last readings
 	overrun time.Duration
 }
 
-func record(r *rig.Rig, client *callboard.Client, duration time.Duration) outcome {
-	return recordUntil(r, client, duration, time.Hour)
+func record(r *rig.Rig, client *callboard.Client, duration time.Duration, robots ...string) outcome {
+	return recordUntil(r, client, duration, time.Hour, robots...)
 }
 
 // recordUntil stops after duration, and a second time after patience more.
-func recordUntil(r *rig.Rig, client *callboard.Client, duration, patience time.Duration) outcome {
+func recordUntil(r *rig.Rig, client *callboard.Client, duration, patience time.Duration, robots ...string) outcome {
 	log := r.NewLog("recorder")
 	ctx, cancel := context.WithTimeout(context.Background(), duration)
 	defer cancel()
 	drain, cancelDrain := context.WithTimeout(context.Background(), duration+patience)
 	defer cancelDrain()
-	got := outcome{spans: map[string]float64{}}
-	first := map[string]float64{}
+	got := outcome{spans: map[string]float64{}, drifts: map[string]float64{}}
+	first := map[string]recording.Record{}
 	var losses recording.Losses
 	began := time.Now()
-	_ = NewFeed(client, Subscriptions("run.log", nil, nil), log.Logger()).RunUntil(ctx, drain, func(rec *recording.Record) { // it ends with ctx
+	_ = NewFeed(client, Subscriptions("run.log", robots, nil), log.Logger()).RunUntil(ctx, drain, func(rec *recording.Record) { // it ends with ctx
 		losses.Add(rec)
 		if rec.Kind != recording.Data {
 			return
 		}
 		if _, isKnown := first[rec.Robot]; !isKnown {
-			first[rec.Robot] = rec.Header.Timestamp
+			first[rec.Robot] = *rec
 		}
-		got.spans[rec.Robot] = rec.Header.Timestamp - first[rec.Robot]
+		got.spans[rec.Robot] = rec.Header.Timestamp - first[rec.Robot].Header.Timestamp
+		drift := rec.Logged.Sub(first[rec.Robot].Logged).Seconds() - got.spans[rec.Robot]
+		got.drifts[rec.Robot] = max(got.drifts[rec.Robot], math.Abs(drift))
 	})
 	got.overrun = time.Since(began) - duration
 	got.losses = strings.Join(recording.DescribeLosses(losses.All()), "; ")
-	for line := range strings.Lines(log.String()) {
+	got.log = log.String()
+	for line := range strings.Lines(got.log) {
 		if strings.Contains(line, "see callboard status") {
 			got.warning = line
 		}
@@ -99,28 +105,34 @@ func TestRecorderWaitsForItsOwnSlowLink(t *testing.T) {
 }
 
 func TestRecorderEndsWhileALinkStalls(t *testing.T) {
-	const cut = "the last readings of far may be missing"
+	const cut = " s of far are missing"
 	for name, tt := range map[string]struct {
 		stallsAt, stallsFor, secondStop time.Duration
 		losses                          string
 		overrun                         time.Duration // at most
 	}{
-		"briefly":                  {6500 * time.Millisecond, 2 * time.Second, time.Hour, "", 3 * time.Second},
-		"for good":                 {5 * time.Second, time.Hour, time.Hour, cut, patience},
-		"until a second Ctrl-C":    {5 * time.Second, time.Hour, 2 * time.Second, cut, 2 * time.Second},
-		"before the first reading": {0, time.Hour, time.Hour, "the last readings of near", patience}, // the name far never arrives
+		"briefly":               {6500 * time.Millisecond, 2 * time.Second, time.Hour, "", 3 * time.Second},
+		"for good":              {5 * time.Second, time.Hour, time.Hour, cut, patience},
+		"until a second Ctrl-C": {5 * time.Second, time.Hour, 2 * time.Second, cut, 2 * time.Second},
+		// A list has the name far only if it is taken after the link has timed out.
+		"before the first reading": {0, time.Hour, time.Hour, "the last readings of near|far never answered", patience},
 	} {
 		t.Run(name, func(t *testing.T) {
 			rig.Simulate(t, func(t *testing.T) {
 				r := rig.Of(t)
 				near, far := nearAndFar(r)
-				time.AfterFunc(tt.stallsAt, func() { far.Cable.SetPath(near.Cable, memnet.Path{Delay: tt.stallsFor}) })
+				stall := func() { far.Cable.SetPath(near.Cable, memnet.Path{Delay: tt.stallsFor}) }
+				if tt.stallsAt == 0 { // a timer would race with the recorder's first questions
+					stall()
+				} else {
+					time.AfterFunc(tt.stallsAt, stall)
+				}
 				defer time.AfterFunc(tt.stallsAt+tt.stallsFor, func() { far.Cable.SetPath(near.Cable, memnet.Path{}) }).Stop()
 				got := recordUntil(r, r.Client(near), 8*time.Second, tt.secondStop)
 				if tt.losses == "" && (got.losses != "" || got.spans["far"] < 7.5) {
 					t.Errorf("%+v, want 8 s of far", got)
 				}
-				if !strings.Contains(got.losses, tt.losses) || got.overrun > tt.overrun+100*time.Millisecond || got.spans["near"] < 5 {
+				if !regexp.MustCompile(tt.losses).MatchString(got.losses) || got.overrun > tt.overrun+100*time.Millisecond || got.spans["near"] < 5 {
 					t.Errorf("%+v, want %q within %v", got, tt.losses, tt.overrun)
 				}
 			})
@@ -160,6 +172,17 @@ func TestAGapConcernsTheRobotsOfItsBroker(t *testing.T) {
 			t.Errorf("the losses are %+v, want one of far", got)
 		}
 	})
+}
+
+func TestTheMissingEndOfUnknownRobotsConcernsAll(t *testing.T) {
+	var losses recording.Losses
+	source := NewFeed(nil, Subscriptions("run.log", nil, nil), nil).source
+	source.put = losses.Add
+	source.robot("near").isRecorded = true
+	source.markMissingEnd("b1", time.Unix(1e9, 0))
+	if got := strings.Join(recording.DescribeLosses(losses.All()), "; "); !strings.HasPrefix(got, "the last readings of near may be missing") {
+		t.Errorf("the losses are %q", got)
+	}
 }
 
 func TestAnOldBrokerLeavesTheEndUnconfirmed(t *testing.T) {

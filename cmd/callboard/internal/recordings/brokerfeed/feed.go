@@ -19,6 +19,7 @@ func NewFeed(client *callboard.Client, asked []callboard.Subscription, log *slog
 	return &Feed{source: &brokerSource{
 		client: client, asked: asked, log: log,
 		robots: map[string]*brokerRobot{}, told: map[player.Interface]bool{}, received: map[string]uint64{},
+		histories: map[string]*sourceHistory{},
 	}}
 }
 

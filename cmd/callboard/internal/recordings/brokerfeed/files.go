@@ -27,21 +27,34 @@ const (
 )
 
 // Files returns what to store with a recording of a broker: its scenario, and its floor
-// plans unless a world is given. The broker's zones override those of the given world.
+// plans, or only their parameters if a world is given.
+// The broker's zones override those of the given world.
 // The result is nil if there is nothing to store.
 func Files(ctx context.Context, client *callboard.Client, config callboard.Config, given *recording.World, log *slog.Logger) (*recording.World, error) {
-	files, err := given, error(nil)
-	if given == nil {
-		if files, err = brokerPlans(ctx, client, config, log); err != nil {
-			return nil, err
+	files, err := brokerPlans(ctx, client, config, log)
+	if given != nil {
+		var parameters recording.Parameters
+		if err == nil {
+			parameters, err = files.Parameters()
 		}
+		if err != nil {
+			log.Warn("the parameters of the broker's worlds are not recorded", "err", err)
+		}
+		files = given.WithParameters(parameters)
+	} else if err != nil {
+		return nil, err
 	}
+	return withScenario(ctx, config, files, given, log), nil
+}
+
+// withScenario adds the broker's scenario to files, or logs why it cannot.
+func withScenario(ctx context.Context, config callboard.Config, files, given *recording.World, log *slog.Logger) *recording.World {
 	text, err := brokerScenario(ctx, config, given)
 	if err != nil {
 		log.Warn("the broker's zones and settings are not recorded; use --config with query and view", "err", err)
-		return files, nil
+		return files
 	}
-	return scenario.Attach(files, text), nil
+	return scenario.Attach(files, text)
 }
 
 // brokerScenario returns the broker's scenario with the zones of a world, which may be nil.

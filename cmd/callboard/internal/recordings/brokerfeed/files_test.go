@@ -22,9 +22,9 @@ func TestBrokerWithoutUsableScenario(t *testing.T) {
 		var log strings.Builder
 		given := &recording.World{}
 		config := callboard.Config{Brokers: []string{"ws://" + broker.Listener.Addr().String() + "/ws"}}
-		got, err := Files(t.Context(), nil, config, given, slog.New(slog.NewTextHandler(&log, nil)))
-		if got != given || err != nil || !strings.Contains(log.String(), want) {
-			t.Errorf("got %v, %v and log %q, want the given world and %q", got, err, log.String(), want)
+		got := withScenario(t.Context(), config, given, given, slog.New(slog.NewTextHandler(&log, nil)))
+		if got != given || !strings.Contains(log.String(), want) {
+			t.Errorf("got %v and log %q, want the given world and %q", got, log.String(), want)
 		}
 	}
 }

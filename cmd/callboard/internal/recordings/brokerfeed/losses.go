@@ -3,6 +3,7 @@ package brokerfeed
 import (
 	"maps"
 	"slices"
+	"time"
 
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/recording"
@@ -42,6 +43,18 @@ func (b *brokerSource) robotsAffectedBy(broker string) []*brokerRobot {
 func (b *brokerSource) markLoss(cause recording.LossCause, robots []*brokerRobot) {
 	for _, r := range robots {
 		b.tell(r, recording.Record{Kind: recording.Lost, Cause: cause})
+	}
+}
+
+// markMissingEnd records from what time a broker's readings are missing. That time does not
+// apply to the robots of other brokers, which stand in for unknown ones.
+func (b *brokerSource) markMissingEnd(broker string, from time.Time) {
+	for _, r := range b.robotsAffectedBy(broker) {
+		loss := recording.Record{Kind: recording.Lost, Cause: recording.UnconfirmedEnd}
+		if r.brokers[broker] {
+			loss.MissingFrom = from
+		}
+		b.tell(r, loss)
 	}
 }
 

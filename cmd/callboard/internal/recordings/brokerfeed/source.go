@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"callboard/bridge/node"
@@ -42,6 +43,10 @@ type brokerSource struct {
 
 	servers  servers
 	received map[string]uint64 // the last number of each source that a broker has named
+
+	histories map[string]*sourceHistory // by source
+	logTime   time.Time                 // of the event that is being taken; zero between events
+	stoppedAt time.Time                 // zero until the recording is stopped
 }
 
 // brokerRobot is a robot whose readings come.
@@ -76,15 +81,28 @@ func (b *brokerSource) run(ctx context.Context) error {
 	if err := b.askForCurrentEvents(ctx); err != nil {
 		return err
 	}
+	return b.follow(ctx, events)
+}
+
+// follow records events until ctx or the client ends.
+func (b *brokerSource) follow(ctx context.Context, events <-chan callboard.Event) error {
+	ctx, cancel := context.WithCancel(ctx)
+	var asking sync.WaitGroup
+	defer asking.Wait()
+	defer cancel()
+	replies := make(chan lastNumbers)
+	asking.Go(func() { askForLastNumbers(ctx, b.client, sampleInterval, replies) })
 	for {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
+		case reply := <-replies:
+			b.takeSamples(reply)
 		case e, ok := <-events:
 			if !ok {
 				return b.client.Err()
 			}
-			if err := b.take(ctx, e); err != nil {
+			if err := b.takeArrived(ctx, e, time.Now()); err != nil {
 				return err
 			}
 		}
@@ -162,6 +180,13 @@ func (b *brokerSource) device(r *brokerRobot, i player.Interface, index int) *pl
 	return d
 }
 
+// takeArrived takes an event, and gives its records their log time.
+func (b *brokerSource) takeArrived(ctx context.Context, event callboard.Event, arrivedAt time.Time) error {
+	b.logTime = b.logTimeOf(event, arrivedAt)
+	defer func() { b.logTime = time.Time{} }()
+	return b.take(ctx, event)
+}
+
 // take takes an event of the client.
 func (b *brokerSource) take(ctx context.Context, event callboard.Event) error {
 	switch e := event.(type) {
@@ -201,7 +226,13 @@ func (b *brokerSource) noteReceived(source string, seq uint64) {
 
 // tell puts a record of a robot.
 func (b *brokerSource) tell(r *brokerRobot, rec recording.Record) {
-	rec.Robot, rec.World, rec.Player, rec.Logged = r.name, r.world, r.player, time.Now()
+	rec.Robot = r.name
+	rec.World = r.world
+	rec.Player = r.player
+	rec.Logged = b.logTime
+	if rec.Logged.IsZero() {
+		rec.Logged = b.notAfterStop(time.Now())
+	}
 	b.put(&rec)
 }
 
@@ -242,12 +273,14 @@ func (b *brokerSource) notification(n *callboard.Notification) error {
 	messages, err := player.SplitMessages(n.Messages)
 	object := []byte(n.Reading)
 	if len(messages) > 0 && !slices.ContainsFunc(messages, func(m player.Message) bool { return iface.IsAnnotation(m.Header) }) {
-		// The broker omits the annotation when the correction is the identity.
+		// The broker omits the annotation when the correction is the identity, and the world has not been reset.
 		d := b.device(r, messages[0].Interf, int(messages[0].Index))
 		a := d.Annotation
 		a.Silent, a.Pending, a.Correction = false, false, player.Transform{}
 		a.Carried = false
 		a.Tilt = player.Tilt{}
+		a.Trial = 0
+		a.Resetting = false
 		b.annotate(r, d, a)
 	}
 	for _, m := range messages {

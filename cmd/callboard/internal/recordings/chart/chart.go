@@ -115,15 +115,20 @@ func (d *Chart) Sink(name string) query.Sink {
 		Observe: func(a *view.Arrival, holds func(int) bool) {
 			accumulate(a)
 			tick := a.Kind == view.KindNearest
+			if a.Back && !onTicks { // Stage may have restarted
+				r.path.lift()
+			}
 			switch {
 			case onTicks && !tick: // readings are ahead of the verdicts
 				return
 			case onTicks:
 				f, self := a.Now.Nearest.Frame()
+				r.path.followTrial(a.Device.Annotation.Trial)
 				r.path.add(f.Poses[self].X, f.Poses[self].Y, mask(len(d.conditions), holds))
 				d.first, d.last = min(cmp.Or(d.first, a.Time), a.Time), max(d.last, a.Time)
 			case a.IsBase():
 				if p, known := a.Now.Position.World(); known {
+					r.path.followTrial(a.Device.Annotation.Trial)
 					r.path.add(p.X, p.Y, mask(len(d.conditions), holds))
 				}
 			}

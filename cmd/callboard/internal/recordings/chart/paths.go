@@ -66,14 +66,12 @@ func (d *Chart) paths(f *floor) panel {
 		if r.path.long {
 			dots = r.path.dots()
 			p.Add(spots{dots, 0, pale(ink, 0.5), px(1)})
-		} else if len(dots) > 0 {
-			points := make([]dot, len(dots))
-			for k, q := range dots {
-				points[k] = q.dot
+		} else {
+			for _, stroke := range r.path.strokes() {
+				l := line(stroke, 0, pale(ink, 0.6))
+				l.Width = d.lineWidth(i)
+				p.Add(l)
 			}
-			l := line(points, 0, pale(ink, 0.6))
-			l.Width = d.lineWidth(i)
-			p.Add(l)
 		}
 		if len(dots) > 0 && len(d.robots) > 1 && len(d.robots) <= maxLines {
 			legend.Add(d.legendName(r), line(nil, 0, pale(ink, 0.6)))

@@ -107,7 +107,9 @@ func appendExtremes(dots []dot, a, b dot) []dot {
 // maxPoints is drawn as the grid cells that it visited.
 type trail struct {
 	places []pathDot
-	long   bool // places has only the beginning
+	starts []int  // the indexes in places that follow a jump
+	trial  uint32 // of the latest place
+	long   bool   // places has only the beginning
 	cells  map[[2]int]uint8
 	size   float64 // m, of a cell
 }
@@ -119,8 +121,43 @@ type pathDot struct {
 
 const minCell = 0.01 // m
 
+// lift ends the current stroke.
+func (p *trail) lift() {
+	if !p.isLifted() {
+		p.starts = append(p.starts, len(p.places))
+	}
+}
+
+func (p *trail) isLifted() bool {
+	return len(p.places) == 0 || len(p.starts) > 0 && p.starts[len(p.starts)-1] == len(p.places)
+}
+
+// followTrial takes the Annotation.Trial of the next place. A return to 0 follows the restart of a broker, and is no jump.
+func (p *trail) followTrial(trial uint32) {
+	if trial != p.trial && trial != 0 {
+		p.lift()
+	}
+	p.trial = trial
+}
+
+// strokes returns the places between the jumps.
+func (p *trail) strokes() (all [][]dot) {
+	first := 0
+	for _, end := range slices.Concat(p.starts, []int{len(p.places)}) {
+		var stroke []dot
+		for _, place := range p.places[first:end] {
+			stroke = append(stroke, place.dot)
+		}
+		if stroke != nil {
+			all = append(all, stroke)
+		}
+		first = end
+	}
+	return all
+}
+
 func (p *trail) add(x, y float64, holds uint8) {
-	if n := len(p.places); n > 0 && p.places[n-1] == (pathDot{dot{x, y}, holds}) {
+	if !p.isLifted() && p.places[len(p.places)-1] == (pathDot{dot{x, y}, holds}) {
 		return
 	}
 	if len(p.places) < maxPoints {

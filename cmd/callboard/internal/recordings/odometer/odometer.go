@@ -35,6 +35,8 @@ type sample struct {
 type Odometer struct {
 	// IsUntimed says that a reader has invented the timestamps, so that no step counts as a jump.
 	IsUntimed bool
+	// StartsAtZero says that the readings begin with a simulation's first step, which started at time 0.
+	StartsAtZero bool
 
 	last        sample
 	hasPosition bool
@@ -62,6 +64,9 @@ func (o *Odometer) Take(a *view.Arrival) {
 	}
 	if p.Stall && !o.wasStalled {
 		o.collisions++
+	}
+	if !o.hasReading && o.StartsAtZero && !p.Stall && a.Time <= longestInterval && p.Speed > 0 {
+		o.distance += p.Speed * a.Time // no reading has the start pose
 	}
 	o.hasReading = true
 	o.wasStalled = p.Stall
@@ -92,6 +97,9 @@ func (o *Odometer) addStep(before, now sample) {
 	excess := step - 2*max(before.speed, now.speed)*seconds
 	isReset := !o.IsUntimed && step > resetDistance+resetSpeed*seconds
 	isUnexplained := !o.IsUntimed && !isReset && seconds <= longestInterval && excess > trueMargin
+	if isUnexplained && isTrue && before.speed == 0 && now.speed == 0 { // a simulator fills in its velocities
+		return
+	}
 	if isUnexplained {
 		o.distance += o.placement.distance
 		o.jumps -= o.placement.jumps

@@ -61,6 +61,7 @@ func TestDistance(t *testing.T) {
 		"a placement while driving":     {player.SourceSimulation, [][]step{metre, placedWhileDriving, metre}, 2.05, 0},
 		"placements in the odometry":    {player.SourceOdometry, [][]step{metre, rest, placedWithOdometry, rest, metre}, 2, 1},
 		"placements without any drive":  {player.SourceSimulation, [][]step{rest, placed, rest, placed, rest, placed}, 0, 0},
+		"placements in a row":           {player.SourceSimulation, [][]step{metre, rest, placed, placed, placed, rest}, 1, 0},
 		"velocities in the wrong unit":  {player.SourceOdometry, [][]step{repeated(4, step{odometry: 0.5, speed: 0.005})}, 2, 0},
 		"velocities that are left at 0": {player.SourceOdometry, [][]step{unreported, {{odometry: 50}}}, 2, 1},
 	} {

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"callboard/bridge/recording"
+	"callboard/bridge/recording/search"
 )
 
 // Divide returns a run for each trial of r, in the order of time. Files are in separate trials if
@@ -23,6 +24,27 @@ func (r Run) Divide(ctx context.Context) ([]Run, error) {
 	}
 	for i := range all {
 		all[i].Trial = i + 1
+	}
+	return all, nil
+}
+
+// AllTrials returns the trials of each run that Split finds.
+func AllTrials(ctx context.Context, sources []search.Source) ([]Run, error) {
+	separate, err := Split(ctx, sources, func() {})
+	if err != nil {
+		return nil, err
+	}
+	return DivideAll(ctx, separate)
+}
+
+// DivideAll returns the trials of each run.
+func DivideAll(ctx context.Context, separate []Run) (all []Run, err error) {
+	for _, run := range separate {
+		trials, err := run.Divide(ctx)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, trials...)
 	}
 	return all, nil
 }
@@ -74,19 +96,30 @@ func (r Run) splitRestarts(ctx context.Context) ([]Run, error) {
 		if err != nil {
 			return nil, err
 		}
-		for n, views := range trials {
+		sourceOf := func(view *recording.File) search.Source {
+			source := one.Sources[slices.Index(parts, view.Whole())]
+			source.File = view
+			return source
+		}
+		for n, trial := range trials {
 			if n == len(all) {
-				all = append(all, Run{RepeatsFiles: n > 0})
+				all = append(all, Run{RepeatsFiles: n > 0, Spans: recording.Spans{}, LeadIns: recording.Spans{}, LiveNumbers: map[string]uint32{}})
 			}
-			for _, view := range views {
-				source := one.Sources[slices.Index(parts, view.Whole())]
-				source.File = view
-				all[n].Sources = append(all[n].Sources, source)
-				all[n].RepeatsFiles = all[n].RepeatsFiles && slices.ContainsFunc(trials[0], func(f *recording.File) bool { return f.Whole() == view.Whole() })
+			all[n].Spans.Add(trial.Spans)
+			all[n].LeadIns.Add(trial.LeadIns)
+			maps.Copy(all[n].LiveNumbers, trial.LiveNumbers)
+			for _, view := range trial.LeadInFiles {
+				all[n].LeadInSources = append(all[n].LeadInSources, sourceOf(view))
+			}
+			for _, view := range trial.Files {
+				all[n].Sources = append(all[n].Sources, sourceOf(view))
+				all[n].RepeatsFiles = all[n].RepeatsFiles && slices.ContainsFunc(trials[0].Files, func(f *recording.File) bool { return f.Whole() == view.Whole() })
 			}
 		}
 	}
-	if len(all) == 1 {
+	if len(all) == 1 && len(all[0].LeadIns) == 0 {
+		r.Spans = all[0].Spans
+		r.LiveNumbers = all[0].LiveNumbers
 		return []Run{r}, nil
 	}
 	for i := range all {

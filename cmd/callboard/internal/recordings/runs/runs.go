@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"maps"
 	"slices"
 
 	"callboard/bridge/recording"
@@ -21,8 +22,12 @@ type Run struct {
 	files   []*file // nil for a single source, which is not scanned
 
 	// These are set by Divide.
-	Trial        int  // from 1
-	RepeatsFiles bool // an earlier trial has read the same files
+	Trial         int               // from 1
+	RepeatsFiles  bool              // an earlier trial has read the same files
+	Spans         recording.Spans   // the timestamps of its worlds
+	LeadIns       recording.Spans   // see recording.TrialFiles
+	LeadInSources []search.Source   // give only the records of LeadIns
+	LiveNumbers   map[string]uint32 // see recording.TrialFiles
 }
 
 // file is what a source holds.
@@ -211,10 +216,30 @@ func (r Run) MovedRobot() (name string) {
 // Name returns the name of the run's first file.
 func (r Run) Name() string { return r.Sources[0].File.Name() }
 
+// FirstFileOf returns the name of the first file with readings of one of the robots, or else the run's.
+func (r Run) FirstFileOf(robots ...string) string {
+	for _, f := range r.files {
+		if slices.ContainsFunc(robots, func(robot string) bool { return f.spans[robot] != nil }) {
+			return f.File.Name()
+		}
+	}
+	return r.Name()
+}
+
+// FirstFileIn returns the name of the first file with readings of a world, or else the run's.
+func (r Run) FirstFileIn(world string) string {
+	for _, f := range r.files {
+		if slices.Contains(slices.Collect(maps.Values(f.worlds)), world) {
+			return f.File.Name()
+		}
+	}
+	return r.Name()
+}
+
 // FileOf returns the name of the file that has a robot's readings at a time, or else its
 // last ones before that time.
 func (r Run) FileOf(robot string, time float64) string {
-	name, found, latest := r.Name(), false, 0.0
+	name, found, latest := r.FirstFileOf(robot), false, 0.0
 	for _, f := range r.files {
 		for _, s := range f.spans[robot] {
 			if at := min(s.last, time); s.first <= time && (!found || at > latest) {

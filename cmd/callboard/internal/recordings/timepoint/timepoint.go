@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"callboard/bridge/recording"
 	"callboard/bridge/recording/replay"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 )
@@ -49,11 +50,8 @@ func parseNumber(text string) (float64, bool) {
 	return number, err == nil && !math.IsNaN(number) && !math.IsInf(number, 0)
 }
 
-// Span is the timestamps of one world of a recording, in s.
-type Span struct {
-	First, Last float64
-	Step        float64 // between the first two readings of a device; 0 if unknown
-}
+// Span is the timestamps of one world of a recording.
+type Span recording.Span
 
 // Rounding is the rounding error of a printed time, in s.
 const Rounding = 0.0005

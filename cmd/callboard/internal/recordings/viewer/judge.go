@@ -7,6 +7,7 @@ import (
 	"callboard/bridge/recording"
 	"callboard/bridge/recording/query"
 	"callboard/bridge/recording/search"
+	"callboard/cmd/callboard/internal/recordings/runs"
 	fileproblem "callboard/internal/problem"
 )
 
@@ -32,17 +33,38 @@ func (v *Viewer) CheckRules() error {
 	return q.CheckTopics(v.topics)
 }
 
-// Judge judges the whole run by the scenario's rules, if it has any.
-func (v *Viewer) Judge(ctx context.Context) (judge.Verdict, error) {
+// TrialVerdict is the outcome of the rules in one trial.
+type TrialVerdict struct {
+	judge.Verdict
+	Run runs.Run
+}
+
+// Judge judges each trial by the scenario's rules, if it has any. An error concerns the trial after the returned ones.
+func (v *Viewer) Judge(ctx context.Context) (verdicts []TrialVerdict, err error) {
 	q, err := v.judging()
 	if q == nil {
-		return judge.Verdict{}, err
+		return nil, err
 	}
-	damaged := len(search.Incomplete(v.searchSources())) > 0
+	trials, err := v.findTrials(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, trial := range trials {
+		verdict, err := v.judgeTrial(ctx, q, trial)
+		if err != nil {
+			return verdicts, err
+		}
+		verdicts = append(verdicts, TrialVerdict{verdict, trial})
+	}
+	return verdicts, nil
+}
+
+func (v *Viewer) judgeTrial(ctx context.Context, q *query.Query, trial runs.Run) (judge.Verdict, error) {
+	damaged := len(search.Incomplete(trial.Sources)) > 0
 	noteDamage := func(p *fileproblem.Problem) { damaged = damaged || recording.IsDamage(p) }
-	result, err := v.search(ctx, search.Config{Query: q, Problem: noteDamage})
+	result, err := v.search(ctx, trial, search.Config{Query: q, Problem: noteDamage})
 	if err == nil && damaged {
-		err = result.ApplyDamage(v.searchSources(), false, nil)
+		err = result.ApplyDamage(trial.Sources, false, nil)
 	}
 	if err != nil {
 		return judge.Verdict{}, err
@@ -51,16 +73,9 @@ func (v *Viewer) Judge(ctx context.Context) (judge.Verdict, error) {
 	return result.Verdict, nil
 }
 
-func (v *Viewer) searchSources() (all []search.Source) {
-	for _, s := range v.sources {
-		all = append(all, search.Source{File: s.File, Name: s.RobotName})
-	}
-	return all
-}
-
-// search searches the whole run.
-func (v *Viewer) search(ctx context.Context, c search.Config) (*search.Result, error) {
-	c.Sources = v.searchSources()
+// search searches one trial.
+func (v *Viewer) search(ctx context.Context, trial runs.Run, c search.Config) (*search.Result, error) {
+	c.Sources = trial.Sources
 	s, err := search.New(c)
 	if err != nil {
 		return nil, err

@@ -22,6 +22,8 @@ const (
 type robotPath struct {
 	Robot  string  `json:"robot"`
 	Points []point `json:"points"` // time, and x and y in the world
+	// TrialStarts has the time of its first point in each trial. No line leads to those.
+	TrialStarts []float64 `json:"trial_starts"`
 	// AtFailure is the latest point up to the failure, which Points may omit.
 	AtFailure *point `json:"at_failure,omitempty"`
 }
@@ -58,13 +60,15 @@ func (v *Viewer) paths(ctx context.Context, _ []byte) (any, error) {
 		return nil, err
 	}
 	names, kept := v.robots(), map[string]*extremes{}
-	offsets := v.clockOffsets()
+	var offsets map[string]float64
 	atFailure := make([]*point, len(names))
+	trialStarts := make([][]float64, len(names))
+	hasBegun := make([]bool, len(names)) // in the current trial
 	for _, name := range names {
 		e := v.newExtremes(min(max(allPathBuckets/len(names), minPathBuckets), maxPathBuckets))
 		kept[name] = &e
 	}
-	_, err = v.search(ctx, search.Config{Query: q, Sink: func(robot string) query.Sink {
+	_, err = v.searchTrials(ctx, search.Config{Query: q, Sink: func(robot string) query.Sink {
 		index := slices.Index(names, robot)
 		return query.Sink{Observe: func(a *view.Arrival, _ func(int) bool) {
 			if !a.IsBase() || kept[robot] == nil {
@@ -73,19 +77,26 @@ func (v *Viewer) paths(ctx context.Context, _ []byte) (any, error) {
 			if p, known := a.Now.Position.World(); known && !math.IsNaN(p.X+p.Y) && !math.IsInf(p.X+p.Y, 0) {
 				at := a.Time - offsets[robot]
 				kept[robot].add(point{at, p.X, p.Y})
+				if !hasBegun[index] {
+					hasBegun[index] = true
+					trialStarts[index] = append(trialStarts[index], at)
+				}
 				if v.Failure != nil && at <= v.Failure.Cue+1e-6 {
 					atFailure[index] = &point{at, p.X, p.Y}
 				}
 			}
 		}}
-	}})
+	}}, func(next map[string]float64) {
+		offsets = next
+		clear(hasBegun)
+	})
 	if err != nil {
 		return nil, err
 	}
 	v.traced = []robotPath{}
 	for i, name := range names {
 		points, _ := kept[name].points()
-		v.traced = append(v.traced, robotPath{name, points, atFailure[i]})
+		v.traced = append(v.traced, robotPath{name, points, trialStarts[i], atFailure[i]})
 	}
 	return v.traced, nil
 }

@@ -1,6 +1,7 @@
 package viewer
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -85,7 +86,7 @@ func (v *Viewer) plots(ctx context.Context, body []byte) (any, error) {
 	answer := &plotAnswer{Matching: matching}
 	var measures []judge.Measure
 	var measured []*plot
-	offsets := v.clockOffsets()
+	var offsets map[string]float64
 	for i, expression := range asked.Expressions {
 		p := v.newPlot(expression)
 		if answer.Plots = append(answer.Plots, p); p.Problem != nil || asked.Check || matching == 0 {
@@ -104,25 +105,34 @@ func (v *Viewer) plots(ctx context.Context, body []byte) (any, error) {
 	if measures == nil {
 		return answer, nil
 	}
-	result, have, err := v.sample(ctx, measures, names)
+	results, have, err := v.sample(ctx, measures, names, func(next map[string]float64) { offsets = next })
 	if err != nil {
 		return nil, err
 	}
 	for i, p := range measured {
-		p.Failure = result.Verdict.Measures[i].Failure
+		for _, result := range results {
+			p.Failure = cmp.Or(p.Failure, result.Verdict.Measures[i].Failure)
+		}
 		for j, l := range p.Lines {
 			l.finish(p.inputs &^ have[j])
 		}
 		p.Lines = append(p.Lines, v.commandedLines(measures[i].Expression, names)...)
 	}
-	if answer.Warnings = result.Caveats; result.Problems > 0 || len(result.Losses) > 0 {
+	for _, result := range results {
+		for _, caveat := range result.Caveats {
+			if !slices.Contains(answer.Warnings, caveat) {
+				answer.Warnings = append(answer.Warnings, caveat)
+			}
+		}
+	}
+	if slices.ContainsFunc(results, func(r *search.Result) bool { return r.Problems > 0 || len(r.Losses) > 0 }) {
 		answer.Warnings = append(answer.Warnings, "the recording has lost or unreadable messages; see callboard check")
 	}
 	return answer, nil
 }
 
-// sample runs measures over the whole recording. It also returns the inputs that each named robot had.
-func (v *Viewer) sample(ctx context.Context, measures []judge.Measure, names []string) (*search.Result, []view.Kinds, error) {
+// sample runs measures over each trial, as searchTrials does. It also returns the inputs that each named robot had.
+func (v *Viewer) sample(ctx context.Context, measures []judge.Measure, names []string, begin func(map[string]float64)) ([]*search.Result, []view.Kinds, error) {
 	q, err := v.measuring(measures...)
 	if err != nil {
 		return nil, nil, err
@@ -133,14 +143,14 @@ func (v *Viewer) sample(ctx context.Context, measures []judge.Measure, names []s
 	}
 	defer done()
 	have := make([]view.Kinds, len(names))
-	result, err := v.search(ctx, search.Config{Query: q, Sink: func(robot string) query.Sink {
+	results, err := v.searchTrials(ctx, search.Config{Query: q, Sink: func(robot string) query.Sink {
 		i := slices.Index(names, robot)
 		if i < 0 {
 			return query.Sink{}
 		}
 		return query.Sink{Observe: func(a *view.Arrival, _ func(int) bool) { have[i] |= a.Have }}
-	}})
-	return result, have, err
+	}}, begin)
+	return results, have, err
 }
 
 // newPlot compiles an expression alone, so that a bad one does not affect the others.

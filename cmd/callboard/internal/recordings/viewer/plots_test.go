@@ -9,23 +9,13 @@ import (
 	"testing"
 
 	"callboard/bridge/recording/replay"
-	"callboard/cmd/callboard/internal/scenarios/scenario"
 
 	"github.com/google/go-cmp/cmp"
 )
 
 func sawtoothViewer(t *testing.T) *Viewer {
 	t.Helper()
-	sources := []replay.Source{sawtooth(t)}
-	r, err := replay.New(replay.Config{Sources: sources, Speed: 1})
-	if err != nil {
-		t.Fatal(err)
-	}
-	defaults, err := scenario.Resolve(scenario.Inputs{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return New(r, sources, defaults)
+	return viewerOf(t, replay.Config{Sources: []replay.Source{sawtooth(t)}, Speed: 1})
 }
 
 func askPlots(t *testing.T, v *Viewer, asked plotRequest) *plotAnswer {

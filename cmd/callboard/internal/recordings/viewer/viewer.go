@@ -4,16 +4,19 @@ package viewer
 import (
 	"bytes"
 	"context"
+	"crypto/rand"
 	"encoding/json"
 	"math"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"callboard/bridge"
 	"callboard/bridge/recording/query"
 	"callboard/bridge/recording/replay"
 	"callboard/bridge/recording/search"
+	"callboard/cmd/callboard/internal/recordings/runs"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/player"
 	"callboard/subscribe/protocol"
@@ -22,32 +25,38 @@ import (
 // maxMarks bounds what a condition is said to have found in a run.
 const maxMarks = 20_000
 
-// samePosition is the distance in s within which positions are equal. The web UI's address rounds them to 1 ms.
-const samePosition = 1e-3
+// markGap is the longest time, in s, between two notifications of one mark in a short recording.
+const markGap = 0.25
 
 // Viewer is a replay as its broker's page controls it: /api/replay says how it goes,
 // and takes what is to change; /api/replay/found says what a condition found in the
 // whole run, and /api/replay/plots and /api/replay/paths give its values.
+// /api/replay/moment and /api/replay/matches give its state at one time.
 type Viewer struct {
 	// Failure is shown by the web UI. Set it before the viewer is served; nil: none.
 	Failure *Failure
 
-	turn     chan struct{} // held while plots or paths are computed, which bounds their memory
-	running  sync.Map      // the keys are the searches in progress
-	traced   []robotPath   // nil until computed; guarded by turn
-	replay   *replay.Replay
-	sources  []replay.Source
-	scenario *scenario.Scenario
-	topics   []*player.Topic // see LoadTopics
+	id        string        // see state
+	turn      chan struct{} // held while plots or paths are computed, which bounds their memory
+	running   sync.Map      // the keys are the searches in progress
+	traced    []robotPath   // nil until computed; guarded by turn
+	dividing  chan struct{} // held while the trials are found
+	trials    []runs.Run    // nil until found; guarded by dividing
+	undivided []runs.Run    // that have the trials; immutable once those are found
+	replay    *replay.Replay
+	sources   []replay.Source
+	scenario  *scenario.Scenario
+	topics    []*player.Topic // see LoadTopics
 }
 
 // New returns the viewer of a replay of sources.
 func New(r *replay.Replay, sources []replay.Source, s *scenario.Scenario) *Viewer {
-	return &Viewer{replay: r, sources: sources, scenario: s, turn: make(chan struct{}, 1)}
+	return &Viewer{id: rand.Text(), replay: r, sources: sources, scenario: s, turn: make(chan struct{}, 1), dividing: make(chan struct{}, 1)}
 }
 
 // state is how a replay goes. Times are in s, since the beginning of the run.
 type state struct {
+	Viewer  string   `json:"viewer"` // differs after a restart, when the web UI's results no longer apply
 	Files   []string `json:"files"`
 	Start   float64  `json:"start"` // reading time at which the run begins
 	At      float64  `json:"at"`
@@ -62,38 +71,30 @@ type state struct {
 
 // Actions are what a page may ask for.
 func (v *Viewer) Actions() map[string]bridge.Action {
-	return map[string]bridge.Action{"replay": v.control, "replay/found": v.found, "replay/plots": v.plots, "replay/paths": v.paths}
+	return map[string]bridge.Action{
+		"replay": v.control, "replay/found": v.found, "replay/plots": v.plots, "replay/paths": v.paths,
+		"replay/moment": v.moment, "replay/matches": v.matches, "replay/stretches": v.stretches,
+	}
 }
 
-// start returns the lowest timestamp of the run.
+// start returns the timestamp at which the timeline begins.
 func (v *Viewer) start() float64 {
-	first := math.Inf(1)
-	for _, s := range v.sources {
-		if s.Survey.Messages > 0 {
-			first = min(first, s.Survey.First)
-		}
+	if first := v.replay.First(); !math.IsInf(first, 0) {
+		return first
 	}
-	if math.IsInf(first, 0) {
-		return 0
-	}
-	return first
+	return 0
 }
 
-// clockOffsets returns, by robot, how many seconds its world's clock is ahead of the replay's timeline.
-func (v *Viewer) clockOffsets() map[string]float64 {
-	offsets := map[string]float64{}
-	for _, s := range v.sources {
-		for robot, offset := range s.Survey.ClockOffsets {
-			offsets[s.RobotName(robot)] = offset
-		}
-	}
-	return offsets
+// isReplayed reports whether a time of the timeline, in s, is within --from and --to.
+func (v *Viewer) isReplayed(at float64) bool {
+	from, to := v.replay.Bounds()
+	return !(at < from-rounding) && !(at > to+rounding)
 }
 
 // State returns the object at /api/replay.
 func (v *Viewer) State() any {
 	p := v.replay.Progress()
-	s := &state{Start: v.start(), At: p.At.Seconds(), Length: p.Length.Seconds(), Speed: p.Speed, Playing: p.Playing, Ended: p.Ended, Searched: v.searched(), Failure: v.Failure}
+	s := &state{Viewer: v.id, Start: v.start(), At: p.At.Seconds(), Length: p.Length.Seconds(), Speed: p.Speed, Playing: p.Playing, Ended: p.Ended, Searched: v.searched(), Failure: v.Failure}
 	for _, source := range v.sources {
 		s.Files = append(s.Files, source.File.Name())
 	}
@@ -119,11 +120,11 @@ func (v *Viewer) control(_ context.Context, body []byte) (any, error) {
 	case want.At != nil && !(*want.At >= 0):
 		return nil, &protocol.Problem{Code: protocol.BadMessage, Message: "at: expected seconds since the start of the recording"}
 	case want.At != nil && want.Playing != nil && !*want.Playing && v.Failure != nil && math.Abs(v.start()+*want.At-v.Failure.Cue) < 1e-3:
-		if err := v.replay.Cue(v.Failure.Cue); err != nil { // unlike a seek, it includes the readings of that moment
+		if err := v.replay.Cue(v.Failure.Cue); err != nil { // it sends more history than a seek, for the rule's windows
 			return nil, &protocol.Problem{Code: protocol.BadMessage, Message: "the failure is outside the replayed part: " + err.Error()}
 		}
-	case want.At != nil && !before.Playing && !before.Ended && math.Abs(*want.At-before.At.Seconds()) < samePosition:
-		// A reloaded web UI asks for the paused position. A seek would omit the readings of that moment.
+	case want.At != nil && !before.Playing && !before.Ended && math.Abs(*want.At-before.At.Seconds()) <= rounding:
+		// A reloaded web UI asks for the paused position. A seek would repeat readings for other clients.
 	case want.At != nil:
 		v.replay.Seek(time.Duration(min(*want.At, before.Length.Seconds()) * float64(time.Second)))
 	case want.Playing != nil && *want.Playing && before.Ended:
@@ -158,8 +159,24 @@ func (v *Viewer) found(ctx context.Context, body []byte) (any, error) {
 	if err != nil {
 		return nil, &protocol.Problem{Code: protocol.BadCondition, Message: err.Error()}
 	}
-	marks := &marks{first: v.start(), offsets: v.clockOffsets(), apart: max(0.25, v.replay.Progress().Length.Seconds()/2000), newest: map[string]int{}, list: []mark{}}
-	result, err := v.search(ctx, search.Config{Query: q, Format: formatMark, Write: marks.add})
+	marks := &marks{first: v.start(), apart: max(markGap, v.replay.Progress().Length.Seconds()/2000), newest: map[string]int{}, list: []mark{}}
+	var notifications atomic.Uint64
+	var changes changeFilter
+	format := func(dst []byte, n *protocol.Notify) []byte {
+		if changes.isRepeat(n.Robot, n.Subscriptions[0]) || !v.isReplayed(n.Time-marks.offsets[n.Robot]) {
+			return dst
+		}
+		notifications.Add(1)
+		return formatMark(dst, n)
+	}
+	streams, err := v.findStreams(ctx)
+	if err != nil {
+		return nil, err
+	}
+	_, err = v.searchEach(ctx, streams, search.Config{Query: q, Format: format, Write: marks.add}, func(offsets map[string]float64) {
+		marks.offsets = offsets
+		changes.stream++
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -167,7 +184,7 @@ func (v *Viewer) found(ctx context.Context, body []byte) (any, error) {
 		Marks         []mark `json:"marks"`
 		Notifications uint64 `json:"notifications"`
 		More          bool   `json:"more"` // not all of them are among the marks
-	}{marks.list, result.Notifications, marks.more}, nil
+	}{marks.list, notifications.Load(), marks.more}, nil
 }
 
 // formatMark words a notification for marks.add: its time, and the robot. That a
@@ -200,19 +217,22 @@ func (m *marks) add(_ uint64, text []byte) error {
 	if err != nil {
 		return err
 	}
-	t -= m.first + m.offsets[string(robot)]
-	if i, had := m.newest[string(robot)]; had && t >= m.list[i].From && t-m.list[i].To <= m.apart {
+	m.addAt(string(robot), t-(m.first+m.offsets[string(robot)]))
+	return nil
+}
+
+func (m *marks) addAt(robot string, t float64) {
+	if i, had := m.newest[robot]; had && t >= m.list[i].From && t-m.list[i].To <= m.apart {
 		m.list[i].To = max(m.list[i].To, t)
 		m.list[i].Count++
-		return nil
+		return
 	}
 	if len(m.list) == maxMarks {
 		m.more = true
-		return nil
+		return
 	}
-	m.newest[string(robot)] = len(m.list)
-	m.list = append(m.list, mark{Robot: string(robot), From: t, To: t, Count: 1})
-	return nil
+	m.newest[robot] = len(m.list)
+	m.list = append(m.list, mark{Robot: robot, From: t, To: t, Count: 1})
 }
 
 // decodeStrictly reads a JSON object whose fields are all known.

@@ -26,17 +26,30 @@ import (
 // 9.5 m again and again, a reading each 0.5 s.
 func sawtooth(t *testing.T) replay.Source {
 	t.Helper()
+	return logged(t, func(w *playerlog.Writer) {
+		for i := range 81 {
+			writePose(t, w, 1000+float64(i)/2, float64(i%20)/2)
+		}
+	})
+}
+
+func writePose(t *testing.T, w *playerlog.Writer, stamp, x float64) {
+	t.Helper()
+	h := player.Header{Addr: player.Addr{Robot: 6665, Interf: player.InterfacePosition2D}, Type: player.Data, Subtype: iface.DataPosition2DState, Timestamp: stamp}
+	if err := w.Write(h, &iface.Position2DData{Pos: iface.Pose2D{Px: x}}); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// logged returns a Player log of the robot r0.
+func logged(t *testing.T, write func(*playerlog.Writer)) replay.Source {
+	t.Helper()
 	var out bytes.Buffer
 	w, err := playerlog.NewWriter(playerlog.WriterConfig{W: &out})
 	if err != nil {
 		t.Fatal(err)
 	}
-	for i := range 81 {
-		h := player.Header{Addr: player.Addr{Robot: 6665, Interf: player.InterfacePosition2D}, Type: player.Data, Subtype: iface.DataPosition2DState, Timestamp: 1000 + float64(i)/2}
-		if err := w.Write(h, &iface.Position2DData{Pos: iface.Pose2D{Px: float64(i%20) / 2}}); err != nil {
-			t.Fatal(err)
-		}
-	}
+	write(w)
 	name := filepath.Join(t.TempDir(), "run.log")
 	if err := os.WriteFile(name, out.Bytes(), 0o600); err != nil {
 		t.Fatal(err)
@@ -75,7 +88,7 @@ func TestViewed(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		return strings.ReplaceAll(string(text), source.File.Name(), "run.log"), nil
+		return strings.NewReplacer(source.File.Name(), "run.log", `"viewer":"`+v.id+`",`, "").Replace(string(text)), nil
 	}
 	for _, tt := range []struct{ name, body, want string }{
 		{"replay", `{}`, `{"files":["run.log"],"start":1000,"at":0,"length":40,"speed":1,"playing":false,"ended":false,"searched":1,"failure":null}`},

@@ -142,7 +142,7 @@ func (p *project) finish(firstPort int) ([]newfiles.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	playerConfig, err := stagecfg.Generate(world.File(), worldFile.Name, firstPort)
+	playerConfig, _, err := stagecfg.Generate(world.File(), worldFile.Name, firstPort)
 	if err != nil {
 		return nil, err
 	}

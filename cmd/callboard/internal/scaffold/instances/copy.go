@@ -68,13 +68,47 @@ func resolveLinks(name string) string {
 type copier struct {
 	source       *Source
 	origin       origin
-	instance     Instance
+	name         string // of the instance
+	ports        []int  // for each of the source's
 	replacements map[problem.Place]string
 }
 
+// Write writes a copy of the configuration, its world and their includes into a folder, and returns
+// the path of the new configuration, NAME.cfg. ports has a port for each of Source.Ports. The files
+// of writelog drivers get the prefix NAME-.
+func (s *Source) Write(folder, name string, ports []int) (cfg string, err error) {
+	files, err := s.copyWithWorld(name, ports, folder)
+	if err != nil {
+		return "", err
+	}
+	if err := os.MkdirAll(filepath.Join(folder, name), 0o777); err != nil {
+		return "", err
+	}
+	for _, file := range files {
+		if err := os.WriteFile(filepath.Join(folder, file.Name), file.Content, file.Mode); err != nil {
+			return "", err
+		}
+	}
+	return filepath.Join(folder, files[0].Name), nil
+}
+
+// copyWithWorld is copyFor, followed by the files of the instance's own world.
+func (s *Source) copyWithWorld(name string, ports []int, folder string) ([]netplan.File, error) {
+	from, err := locateOrigin(s.Folder(), folder)
+	if err != nil {
+		return nil, err
+	}
+	worldFiles, err := s.copyWorld(name, folder)
+	if err != nil {
+		return nil, err
+	}
+	return append(s.copyFor(name, ports, from, s.worldCopyName(name)), worldFiles...), nil
+}
+
 // copyFor returns an instance's configuration, followed by its copies of the included files.
-func (s *Source) copyFor(instance Instance, from origin) (files []netplan.File) {
-	c := copier{source: s, origin: from, instance: instance, replacements: map[problem.Place]string{}}
+// It names the source's world, unless ownWorld is set.
+func (s *Source) copyFor(name string, ports []int, from origin, ownWorld string) (files []netplan.File) {
+	c := copier{source: s, origin: from, name: name, ports: ports, replacements: map[problem.Place]string{}}
 	for _, driver := range s.file.Drivers {
 		c.moveAddresses(driver.Field("provides"), driver.Provides)
 		c.moveAddresses(driver.Field("requires"), driver.Requires)
@@ -87,6 +121,9 @@ func (s *Source) copyFor(instance Instance, from origin) (files []netplan.File) 
 			c.movePaths(driver.Name, driver.Section)
 		}
 	}
+	if _, place, _ := s.file.Worldfile(); ownWorld != "" {
+		c.replacements[place] = quote(ownWorld)
+	}
 	for _, name := range s.names {
 		files = append(files, netplan.File{Name: c.copyName(name), Content: c.rewrite(name), Mode: 0o644})
 	}
@@ -94,7 +131,7 @@ func (s *Source) copyFor(instance Instance, from origin) (files []netplan.File) 
 }
 
 func (c *copier) movedPort(port int) string {
-	return strconv.Itoa(c.instance.Ports.First + slices.Index(c.source.ports, port))
+	return strconv.Itoa(c.ports[slices.Index(c.source.ports, port)])
 }
 
 func (c *copier) moveAddresses(field *playercfg.Field, addresses []playercfg.Address) {
@@ -124,7 +161,7 @@ func (c *copier) moveRemotePort(driver *playercfg.Driver) {
 
 // renameLog keeps the instances from writing to the same file.
 func (c *copier) renameLog(driver *playercfg.Driver) {
-	prefix := c.instance.Name + "-"
+	prefix := c.name + "-"
 	for _, option := range []string{"filename", "basename"} {
 		if driver.Len(option) > 0 {
 			value := driver.Field(option).Values[0]
@@ -168,9 +205,9 @@ func (c *copier) namesFile(option, value string) bool {
 func (c *copier) copyName(name string) string {
 	number := slices.Index(c.source.names, name)
 	if number == 0 {
-		return c.instance.Name + ".cfg"
+		return c.name + ".cfg"
 	}
-	return fmt.Sprintf("%s-%d-%s", c.instance.Name, number, filepath.Base(name))
+	return fmt.Sprintf("%s-%d-%s", c.name, number, filepath.Base(name))
 }
 
 func (c *copier) rewrite(name string) (out []byte) {
@@ -201,7 +238,7 @@ func (c *copier) includedName(written string) string {
 	if isAbsolute(written) {
 		return written
 	}
-	return filepath.Join(c.source.folder(), written)
+	return filepath.Join(c.source.Folder(), written)
 }
 
 func isAbsolute(name string) bool { return filepath.IsAbs(name) || strings.HasPrefix(name, "~") }

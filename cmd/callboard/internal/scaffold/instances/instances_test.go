@@ -33,7 +33,7 @@ func configFor(t *testing.T, text string, brokers int) Config {
 	must(t, err)
 	network, err := netplan.NewLocal(brokers, "127.0.0.1:8800")
 	must(t, err)
-	return Config{Source: source, Folder: filepath.Join(root, "my lab"), Count: 2, Robots: 2, Network: network}
+	return Config{Variants: []Variant{{Source: source, Robots: 2}}, Folder: filepath.Join(root, "my lab"), Count: 2, Network: network}
 }
 
 func TestHasWindow(t *testing.T) {
@@ -58,7 +58,7 @@ func TestHasWindow(t *testing.T) {
 		`) driver ( name "stage" provides [ "simulation:1" ] worldfile "a.world" usegui 0`: true,
 	} {
 		text := strings.Replace(simulation, `"a.world"`, `"a.world" `+option, 1)
-		if got := configFor(t, text, 1).Source.HasWindow(); got != want {
+		if got := configFor(t, text, 1).Variants[0].Source.HasWindow(); got != want {
 			t.Errorf("%s: HasWindow() = %t, want %t", option, got, want)
 		}
 	}
@@ -78,8 +78,10 @@ func TestCopy(t *testing.T) {
 	} {
 		layout, err := New(configFor(t, simulation+"driver ( "+c.given+" )", 1))
 		must(t, err)
-		got := strings.SplitN(string(layout.PlayerFiles()[1].Content), "\n", 3)[2]
-		want := "driver ( " + strings.ReplaceAll(c.want, "ROOT", layout.origin.absolute) + " )"
+		files, err := layout.PlayerFiles()
+		must(t, err)
+		got := strings.SplitN(string(files[1].Content), "\n", 3)[2]
+		want := "driver ( " + strings.ReplaceAll(c.want, "ROOT", layout.Instances[0].origin.absolute) + " )"
 		if diff := cmp.Diff(want, got); diff != "" {
 			t.Error(diff)
 		}
@@ -122,7 +124,7 @@ func FuzzCopy(f *testing.F) {
 		if err != nil {
 			return
 		}
-		for _, file := range source.copyFor(Instance{"i1", Ports{1, len(source.ports)}}, origin{"/none", "."}) {
+		for _, file := range source.copyFor("i1", Ports{1, len(source.ports)}.list(), origin{"/none", "."}, "") {
 			files[file.Name] = string(file.Content)
 		}
 		copied, err := Read(open, "i1.cfg")

@@ -21,13 +21,29 @@ func Name(index int) string { return "i" + strconv.Itoa(index+1) }
 
 // Config describes the folder to generate.
 type Config struct {
-	Source    *Source
+	Variants  []Variant
 	Folder    string
-	Count     int              // of instances
-	Robots    int              // in each instance
+	Count     int              // of instances of each variant
 	FirstPort int              // of the first instance; 0: the first unused one from 6665
 	Gateway   string           // HOST:PORT of the first robot; "": no gateway
 	Network   *netplan.Network // New sets the Sources of its brokers
+}
+
+// Variant is a configuration with one combination of values.
+type Variant struct {
+	Source *Source
+	Robots int // in each instance
+}
+
+// CheckCount refuses too many instances: count of each of some variants.
+func CheckCount(count, variants int) error {
+	switch {
+	case count > Max:
+		return fmt.Errorf("--instances %d: expected at most %d", count, Max)
+	case count*variants > Max:
+		return fmt.Errorf("--instances %d of %d combinations are %d instances; expected at most %d", count, variants, count*variants, Max)
+	}
+	return nil
 }
 
 // Ports is a range of consecutive ports.
@@ -43,12 +59,22 @@ func (p Ports) String() string {
 	return fmt.Sprintf("ports %d to %d", p.First, p.Last())
 }
 
+func (p Ports) list() (all []int) {
+	for i := range p.Count {
+		all = append(all, p.First+i)
+	}
+	return all
+}
+
 func (p Ports) overlaps(other Ports) bool { return p.First <= other.Last() && other.First <= p.Last() }
 
-// Instance is one copy of the source.
+// Instance is one copy of a variant.
 type Instance struct {
+	Variant
 	Name  string
 	Ports Ports
+
+	origin origin
 }
 
 // Share is the part of the instances that one broker reads.
@@ -63,7 +89,6 @@ type Layout struct {
 	Shares    []Share // by broker
 
 	config      Config
-	origin      origin
 	gatewayHost string
 	reserved    []reservation
 }
@@ -77,24 +102,21 @@ type reservation struct {
 // New lays out the instances. Each broker reads consecutive ones, so that the gateway's ports are in their order.
 func New(c Config) (*Layout, error) {
 	brokers := c.Network.Brokers
-	if c.Count > Max {
-		return nil, fmt.Errorf("--instances %d: expected at most %d", c.Count, Max)
-	}
-	if len(brokers) > c.Count {
-		return nil, fmt.Errorf("--brokers %d: expected at most one for each instance", len(brokers))
-	}
-	from, err := locateOrigin(c.Source.folder(), c.Folder)
-	if err != nil {
+	if err := CheckCount(c.Count, len(c.Variants)); err != nil {
 		return nil, err
 	}
-	l := &Layout{config: c, origin: from, Instances: make([]Instance, c.Count)}
-	for i := range brokers {
-		l.Shares = append(l.Shares, Share{Instances: l.Instances[i*c.Count/len(brokers) : (i+1)*c.Count/len(brokers)]})
+	total := c.Count * len(c.Variants)
+	if len(brokers) > total {
+		return nil, fmt.Errorf("--brokers %d: expected at most one for each instance", len(brokers))
 	}
-	for _, address := range c.Source.External() {
-		if address.Local() {
-			l.reserved = append(l.reserved, reservation{Ports{address.Port, 1}, "the server required at " + address.Pos.String()})
+	l := &Layout{config: c}
+	for _, variant := range c.Variants {
+		if err := l.addInstances(variant); err != nil {
+			return nil, err
 		}
+	}
+	for i := range brokers {
+		l.Shares = append(l.Shares, Share{Instances: l.Instances[i*total/len(brokers) : (i+1)*total/len(brokers)]})
 	}
 	if err := l.reserve(Ports{c.Network.FirstPort, c.Network.PortCount()}, "--listen"); err != nil {
 		return nil, err
@@ -109,6 +131,23 @@ func New(c Config) (*Layout, error) {
 		brokers[i].Sources = l.brokerTables(share)
 	}
 	return l, nil
+}
+
+// addInstances adds those of a variant, without their ports.
+func (l *Layout) addInstances(variant Variant) error {
+	from, err := locateOrigin(variant.Source.Folder(), l.config.Folder)
+	if err != nil {
+		return err
+	}
+	for range l.config.Count {
+		l.Instances = append(l.Instances, Instance{Variant: variant, Name: Name(len(l.Instances)), origin: from})
+	}
+	for _, address := range variant.Source.External() {
+		if address.Local() {
+			l.reserved = append(l.reserved, reservation{Ports{address.Port, 1}, "the server required at " + address.Pos.String()})
+		}
+	}
+	return nil
 }
 
 func (l *Layout) findConflict(ports Ports) int {
@@ -141,7 +180,10 @@ func (l *Layout) placeGateways() error {
 	}
 	all := Ports{First: int(first)}
 	for i, share := range l.Shares {
-		count := len(share.Instances) * l.config.Robots
+		count := 0
+		for _, instance := range share.Instances {
+			count += instance.Robots
+		}
 		if count > config.MaxGatewayPorts {
 			count = 1
 		}
@@ -153,8 +195,9 @@ func (l *Layout) placeGateways() error {
 
 // placeInstances gives each instance consecutive ports, and skips the reserved ones.
 func (l *Layout) placeInstances() error {
-	ports := Ports{cmp.Or(l.config.FirstPort, player.DefaultPort), len(l.config.Source.ports)}
-	for i := range l.Instances {
+	ports := Ports{First: cmp.Or(l.config.FirstPort, player.DefaultPort)}
+	for i, instance := range l.Instances {
+		ports.Count = len(instance.Source.ports)
 		isFixed := i == 0 && l.config.FirstPort != 0
 		for !isFixed && l.findConflict(ports) >= 0 {
 			ports.First++
@@ -162,7 +205,7 @@ func (l *Layout) placeInstances() error {
 		if err := l.reserve(ports, "--player-port"); err != nil {
 			return err
 		}
-		l.Instances[i] = Instance{Name: Name(i), Ports: ports}
+		l.Instances[i].Ports = ports
 		ports.First += ports.Count
 	}
 	return nil
@@ -180,10 +223,19 @@ func (l *Layout) brokerTables(share Share) string {
 	return string(text)
 }
 
-// PlayerFiles returns the Player configurations of all instances.
-func (l *Layout) PlayerFiles() (files []netplan.File) {
+// PlayerFiles returns the Player configurations of all instances, and the worlds of those with parameters.
+func (l *Layout) PlayerFiles() (files []netplan.File, err error) {
 	for _, instance := range l.Instances {
-		files = append(files, l.config.Source.copyFor(instance, l.origin)...)
+		source := instance.Source
+		if len(source.Parameters) == 0 {
+			files = append(files, source.copyFor(instance.Name, instance.Ports.list(), instance.origin, "")...)
+			continue
+		}
+		copies, err := source.copyWithWorld(instance.Name, instance.Ports.list(), l.config.Folder)
+		if err != nil {
+			return nil, err
+		}
+		files = append(files, copies...)
 	}
-	return files
+	return files, nil
 }

@@ -85,6 +85,27 @@ func TestStartLeavesNoProcess(t *testing.T) {
 	}
 }
 
+// The first stand-in is slow to take its seed, so a fixed pause between the launches would not do.
+func TestStartSeedsEachStage(t *testing.T) {
+	systemtest.Program(t, "setpriv")
+	folder := writeStart(t)
+	const behaviour = `case $1 in
+		serve) exit 3 ;;
+		*i1.cfg) until [ -e "$SEEDS.next" ] || [ $((n += 1)) -gt 15 ]; do sleep 0.1; done ;;
+		*) : >"$SEEDS.next" ;;
+		esac
+		date +%s >>"$SEEDS"; printf ' [Loading a.world]'`
+	seeds := filepath.Join(folder, "seeds")
+	start := exec.CommandContext(t.Context(), filepath.Join(folder, "start"))
+	start.Env = append(os.Environ(), "PATH="+folder+":"+os.Getenv("PATH"), "BEHAVIOUR="+behaviour, "SEEDS="+seeds)
+	said, _ := start.CombinedOutput() // the broker's stand-in ends it
+	taken, err := os.ReadFile(seeds)
+	must(t, err)
+	if seconds := strings.Fields(string(taken)); len(seconds) != 2 || seconds[0] == seconds[1] {
+		t.Errorf("the seeds are %v, want two different ones:\n%s", seconds, said)
+	}
+}
+
 // writeStart returns a folder with the script and the stand-ins.
 func writeStart(t *testing.T) string {
 	t.Helper()

@@ -1,7 +1,7 @@
 // Package instances generates a folder that runs many copies of a Player configuration.
 //
-// source.go reads the configuration, copy.go rewrites it for one instance, layout.go assigns
-// ports and brokers, and script.go generates the script that runs everything.
+// source.go reads the configuration, copy.go and world.go rewrite it for one instance,
+// layout.go assigns ports and brokers, and script.go generates the script that runs everything.
 package instances
 
 import (
@@ -15,15 +15,21 @@ import (
 
 // Source is a Player configuration that simulates a Stage world.
 type Source struct {
+	// Parameters are the values that the files were substituted with. If there are any,
+	// each instance gets its own copy of the world, which names them.
+	Parameters map[string]string
+
+	open  playercfg.Open
+	world string // its file
 	file  *playercfg.File
 	names []string          // of the main file, then of the included ones
 	texts map[string]string // by name
 	ports []int             // on which it provides devices, in ascending order
 }
 
-// Read loads a configuration with the files that it includes.
+// Read loads a configuration with the files that it includes. To replace ${NAME}, pass the Open of a scenario.Substituted.
 func Read(open playercfg.Open, name string) (*Source, error) {
-	s := &Source{texts: map[string]string{}}
+	s := &Source{open: open, texts: map[string]string{}}
 	file, problems := playercfg.Load(playercfg.Config{Name: name, Open: func(name string) ([]byte, error) {
 		data, err := open(name)
 		if _, known := s.texts[name]; !known {
@@ -43,6 +49,7 @@ func Read(open playercfg.Open, name string) (*Source, error) {
 	if _, err := open(world); err != nil {
 		return nil, fmt.Errorf("%s: %s", place, problem.OfNamedFile(world, err))
 	}
+	s.world = world
 	for _, driver := range file.Drivers {
 		for _, address := range driver.Provides {
 			if address.Port != 0 {
@@ -55,10 +62,11 @@ func Read(open playercfg.Open, name string) (*Source, error) {
 	return s, nil
 }
 
-// Files returns the names of the configuration and of the files that it includes.
-func (s *Source) Files() []string { return s.names }
+// Ports returns the ports on which the configuration provides devices, in ascending order.
+func (s *Source) Ports() []int { return s.ports }
 
-func (s *Source) folder() string { return filepath.Dir(s.file.Name) }
+// Folder returns the folder of the configuration. Player must run there to find relative plug-ins.
+func (s *Source) Folder() string { return filepath.Dir(s.file.Name) }
 
 // HasWindow reports whether Stage opens a window for this configuration.
 func (s *Source) HasWindow() bool {

@@ -4,8 +4,16 @@
 instances=@INSTANCES@
 brokers=@BROKERS@
 callboard=@CALLBOARD@
-origin=@ORIGIN@ # Player runs in the original .cfg's folder, where it finds your plug-ins
-has_window=@WINDOW@
+any_window=@ANY_WINDOW@
+all_windows=@ALL_WINDOWS@
+
+# enter_origin NAME changes to the folder of an instance's original .cfg, where Player finds your plug-ins.
+enter_origin() {
+	case $1 in
+	@ORIGINS@
+	esac
+	cd -- "$folder" && cd -- "$origin"
+}
 
 usage="usage: $0                 uses player if it is installed, or else callboard sim
        $0 sim [FLAG...]   uses callboard sim, as in: $0 sim --wander"
@@ -85,12 +93,12 @@ check() {
 await() {
 	pattern=$1
 	shift
-	for name; do
+	for awaited; do
 		polls=150
-		until grep -Eq "$pattern" "$folder/logs/$name.log"; do
+		until grep -Eq "$pattern" "$folder/logs/$awaited.log"; do
 			check
 			if [ $polls -eq 0 ]; then
-				say "$name has not reported that it listens after 30 s; see $folder/logs/$name.log"
+				say "$awaited has not reported that it listens after 30 s; see $folder/logs/$awaited.log"
 				[ -n "$unbuffer" ] || return # the line may be stuck in Player's buffer
 			fi
 			sleep 0.2
@@ -100,6 +108,18 @@ await() {
 	check
 }
 
+# await_new_seed NAME waits until the next Stage cannot get the seed of this instance.
+# Stage seeds its generator with the current second, just before it prints "[Loading".
+await_new_seed() {
+	await '\[Loading |^player://|Listening on ports' "$1"
+	seeded_by=$(date +%s)
+	while [ "$(date +%s)" -le "$seeded_by" ]; do
+		sleep 0.1
+		check
+	done
+	sleep 0.02 # Stage reads a clock that may be one tick late
+}
+
 # A signal only sets a flag, so that it cannot fall between a launch and its bookkeeping.
 interrupted=false
 trap 'interrupted=true' INT TERM HUP QUIT PIPE
@@ -107,19 +127,23 @@ trap 'interrupted=true' INT TERM HUP QUIT PIPE
 trap 'stop $broker_processes; stop $instance_processes; wait' EXIT
 
 if [ -n "$player" ]; then
-	say "Starting the instances with player ($player)."
-	if ! $has_window; then
+	say "Starting the instances with player ($player), one each second, so that each has its own random seed."
+	if ! $all_windows; then
 		say "Stage without a window (usegui 0) ignores real time, so timed motions drive too far."
-	elif [ -z "${DISPLAY-}" ] && [ "$(uname)" != Darwin ]; then
+	fi
+	if $any_window && [ -z "${DISPLAY-}" ] && [ "$(uname)" != Darwin ]; then
 		say "Stage needs a display for its windows. Without one, use: xvfb-run $0, or: $0 sim"
 	fi
-	cd -- "$origin" || exit 1
 else
 	say "Starting the instances with callboard sim."
 fi
 seed=0
+previous=
 for name in $instances; do
 	if [ -n "$player" ]; then
+		[ -z "$previous" ] || await_new_seed "$previous"
+		previous=$name
+		enter_origin "$name" || exit 1
 		launch "$name" $unbuffer "$player" "$folder/$name.cfg"
 	else
 		launch "$name" "$callboard" sim "$name.cfg" --duration 0 --seed $seed "$@"

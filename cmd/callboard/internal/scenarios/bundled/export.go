@@ -43,7 +43,7 @@ func exportedFiles(b worlds.Bundle) (*worldfile.World, []recording.WorldFile, er
 	}
 	cfg := recording.WorldFile{Name: nameOf(b) + ".cfg"}
 	if cfg.Data, err = worlds.Open(cfg.Name); err != nil {
-		cfg.Data, err = stagecfg.Generate(world, b.File, stagecfg.DefaultPort)
+		cfg.Data, _, err = stagecfg.Generate(world, b.File, stagecfg.DefaultPort)
 	}
 	files = append(files, cfg)
 	return world, append(files, configurations(b)...), err

@@ -42,9 +42,9 @@ type Checker struct {
 
 	ownCache         scenario.Cache
 	errors, warnings int
-	setupWarnings    problem.List                // those that warnOfSetup has reported
-	bags             map[string]*recording.File  // see JoinBags
-	missingParts     map[string]*problem.Problem // by file; nil until reportMissingPart
+	setupWarnings    problem.List               // those that warnOfSetup has reported
+	bags             map[string]*recording.File // see JoinBags
+	parts            *joinedParts               // of Files; nil until it is needed
 }
 
 // ErrUnknownType means that neither the name nor the content of a file identifies its type.

@@ -1,6 +1,7 @@
 package check
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -40,9 +41,11 @@ func (k *Checker) log(name string) {
 		}
 	}
 	refused := false
+	hasReset := false
 	var losses recording.Losses
 	remark := func(text []byte) error {
 		err := recording.CheckRemark(text, &losses)
+		hasReset = hasReset || bytes.Contains(text, []byte(`"trial":`))
 		refused = errors.Is(err, recording.ErrVersion)
 		return err
 	}
@@ -58,6 +61,9 @@ func (k *Checker) log(name string) {
 		switch {
 		case err == io.EOF:
 			s.end(name, r)
+			if hasReset {
+				k.reportTrials(name)
+			}
 			k.reportLosses(name, &losses)
 			if s.scans && s.errors == 0 && opened != nil {
 				k.geometry(opened)

@@ -1,11 +1,13 @@
 package check
 
 import (
+	"context"
 	"path/filepath"
 	"slices"
 	"strings"
 
 	"callboard/bridge/recording"
+	"callboard/internal/phrase"
 	"callboard/internal/problem"
 )
 
@@ -25,24 +27,30 @@ func (k *Checker) skipsEmptyLastPart(name string) bool {
 
 // reportMissingPart warns if the checked files lack a part of this file's recording.
 func (k *Checker) reportMissingPart(name string) {
-	if !slices.Contains(k.Files, name) {
-		k.reportPart(findMissingParts([]string{name})[name])
-		return
-	}
-	if k.missingParts == nil {
-		k.missingParts = findMissingParts(k.Files)
-	}
-	k.reportPart(k.missingParts[name])
-}
-
-func (k *Checker) reportPart(missing *problem.Problem) {
-	if missing != nil {
+	if missing := k.partsWith(name).missing[name]; missing != nil {
 		k.report(*missing)
 	}
 }
 
-// findMissingParts returns the warning of each incomplete recording, by the file that it is about.
-func findMissingParts(names []string) map[string]*problem.Problem {
+// joinedParts is what some files show of their rotated recordings.
+type joinedParts struct {
+	missing  map[string]*problem.Problem // the warning of each incomplete recording, by the file that it is about
+	previous map[string]string           // by file: the part before it
+	hasNext  map[string]bool             // by file: a part with messages follows it
+}
+
+// partsWith joins the checked files, or takes a file alone if it is not among them.
+func (k *Checker) partsWith(name string) *joinedParts {
+	if !slices.Contains(k.Files, name) {
+		return joinParts([]string{name})
+	}
+	if k.parts == nil {
+		k.parts = joinParts(k.Files)
+	}
+	return k.parts
+}
+
+func joinParts(names []string) *joinedParts {
 	var files []*recording.File
 	for _, name := range names {
 		ending := strings.ToLower(filepath.Ext(recording.TrimCompression(name)))
@@ -55,11 +63,41 @@ func findMissingParts(names []string) map[string]*problem.Problem {
 		}
 	}
 	recording.JoinParts(files...)
-	byFile := map[string]*problem.Problem{}
+	parts := &joinedParts{missing: map[string]*problem.Problem{}, previous: map[string]string{}, hasNext: map[string]bool{}}
 	for _, f := range files {
 		if missing := f.MissingPart(); missing != nil {
-			byFile[missing.File] = missing
+			parts.missing[missing.File] = missing
+		}
+		if i := slices.IndexFunc(files, f.Follows); i >= 0 && !f.IsEmptyLastPart() {
+			parts.previous[f.Name()] = files[i].Name()
+			parts.hasNext[files[i].Name()] = true
 		}
 	}
-	return byFile
+	return parts
+}
+
+// reportTrials counts the trials of a recording whose world has been reset, at its last part.
+func (k *Checker) reportTrials(name string) {
+	parts := k.partsWith(name)
+	if parts.hasNext[name] {
+		return
+	}
+	var files []*recording.File
+	for part := name; part != ""; part = parts.previous[part] {
+		f, err := recording.Open(part)
+		if err != nil {
+			return // the check of its format reports the cause
+		}
+		defer func() { _ = f.Close() }()
+		files = slices.Insert(files, 0, f)
+	}
+	trials, err := recording.SplitTrials(context.Background(), files)
+	switch {
+	case err != nil:
+		k.fault(name, err)
+	case len(files) > 1:
+		k.more(name, "%s in %d parts", phrase.Plural(len(trials), "trial"), len(files))
+	default:
+		k.more(name, "%s", phrase.Plural(len(trials), "trial"))
+	}
 }

@@ -40,6 +40,9 @@ func (k *Checker) recordedRun(name string) {
 		switch {
 		case err == io.EOF:
 			s.summarize(k, name)
+			if s.hasReset {
+				k.reportTrials(name)
+			}
 			if s.bare {
 				k.geometry(f)
 			}
@@ -74,6 +77,7 @@ type runSurvey struct {
 	begin, ending time.Time
 	pauses        recording.Pauses
 	isBinary      bool
+	hasReset      bool
 	bare          bool // a sonar or ranger message may lack its geometry
 }
 
@@ -85,10 +89,13 @@ func (s *runSurvey) add(k *Checker, file string, rec *recording.Record) {
 	if s.begin.IsZero() {
 		s.begin = rec.Logged
 	}
-	s.ending = rec.Logged
+	if rec.Logged.After(s.ending) {
+		s.ending = rec.Logged
+	}
 	if rec.Kind != recording.Data {
 		return
 	}
+	s.hasReset = s.hasReset || rec.Device.Annotation.Trial != 0
 	h := rec.Header
 	if pause := s.pauses.Take(file, rec.Robot, h); pause != nil {
 		pause.Binary = s.isBinary

@@ -37,7 +37,7 @@ func (s *Scenario) Stored() (*recording.World, error) {
 	for _, p := range s.Config.Players {
 		file = cmp.Or(file, p.WorldFile)
 	}
-	w, err := collectWorld(file, s.playerConfigs)
+	w, err := collectWorld(s.Open, file, s.playerConfigs)
 	if err != nil {
 		return nil, fmt.Errorf("collecting the world: %w", err)
 	}
@@ -45,7 +45,18 @@ func (s *Scenario) Stored() (*recording.World, error) {
 	if err != nil {
 		return nil, err
 	}
-	return Attach(cmp.Or(w, s.recordedFiles), text), nil
+	return Attach(cmp.Or(w, s.recordedFiles).WithParameters(s.parameters), text), nil
+}
+
+// noteParameters keeps for Stored the values that a world was generated with. w may be nil.
+func (s *Scenario) noteParameters(name string, w *worldfile.World) {
+	if w == nil || len(w.Parameters) == 0 {
+		return
+	}
+	if s.parameters == nil {
+		s.parameters = recording.Parameters{}
+	}
+	s.parameters[name] = w.Parameters
 }
 
 // Attach returns the files of w, which may be nil, with text as their only scenario.
@@ -65,6 +76,7 @@ func IsEmpty(w *recording.World) bool {
 
 // collected are the files that loading a world has read.
 type collected struct {
+	read  worldfile.Open
 	names []string          // absolute where there is a disk, in the order of reading
 	data  map[string][]byte // by name
 
@@ -74,7 +86,7 @@ type collected struct {
 // loadWorld collects the files of a world. An include from STAGEPATH is kept under the name that
 // the world uses, so that the recording opens on any machine.
 func (c *collected) loadWorld(file string) problem.List {
-	if parsed, _ := worldfile.Parse(ReadFile, file, stagePath()...); parsed != nil {
+	if parsed, _ := ParseWorld(c.read, file); parsed != nil {
 		c.foundOnPath = parsed.FoundOnPath
 	}
 	_, problems := worldfile.Load(c.open, file)
@@ -83,10 +95,10 @@ func (c *collected) loadWorld(file string) problem.List {
 
 // open reads a file and keeps it.
 func (c *collected) open(name string) ([]byte, error) {
-	data, err := ReadFile(cmp.Or(c.foundOnPath[name], name))
+	data, err := c.read(cmp.Or(c.foundOnPath[name], name))
 	if misnamed, ok := errors.AsType[*problem.MisnamedError](err); ok {
 		// Store it under the name that the world uses, where a replay looks for it.
-		data, err = ReadFile(misnamed.Actual)
+		data, err = c.read(misnamed.Actual)
 		name = strings.ReplaceAll(name, `\`, "/")
 	}
 	if err != nil {
@@ -105,11 +117,11 @@ func (c *collected) open(name string) ([]byte, error) {
 
 // collectWorld reads a world, or those of Player configurations, with all
 // that belongs to them.
-func collectWorld(file string, cfgs []string) (*recording.World, error) {
+func collectWorld(read worldfile.Open, file string, cfgs []string) (*recording.World, error) {
 	if bundle, ok := bundled.Find(file); ok {
 		return collectBundled(bundle, cfgs)
 	}
-	c := &collected{data: map[string][]byte{}}
+	c := &collected{read: read, data: map[string][]byte{}}
 	configured, err := c.readConfigurations(cfgs)
 	if err != nil {
 		return nil, err
@@ -127,7 +139,7 @@ func collectWorld(file string, cfgs []string) (*recording.World, error) {
 // FilesOfPlayerConfig returns the absolute paths of a Player configuration and of the files that
 // a broker reads with it. It leaves out those that are missing or only on STAGEPATH.
 func FilesOfPlayerConfig(cfg string) ([]string, error) {
-	c := &collected{data: map[string][]byte{}}
+	c := &collected{read: ReadFile, data: map[string][]byte{}}
 	world, err := c.readConfigurations([]string{cfg})
 	if err != nil {
 		return nil, err
@@ -148,7 +160,7 @@ func collectBundled(bundle worlds.Bundle, cfgs []string) (*recording.World, erro
 	if err != nil {
 		return nil, err
 	}
-	c := &collected{data: map[string][]byte{}}
+	c := &collected{read: ReadFile, data: map[string][]byte{}}
 	if _, err := c.readConfigurations(cfgs); err != nil {
 		return nil, err
 	}

@@ -17,7 +17,7 @@ func TestCollectBundledWorldWithConfiguration(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	w, err := collectWorld("office", []string{"lab.cfg"})
+	w, err := collectWorld(ReadFile, "office", []string{"lab.cfg"})
 	if err != nil {
 		t.Fatal(err)
 	}

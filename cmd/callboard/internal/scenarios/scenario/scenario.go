@@ -34,6 +34,7 @@ type Inputs struct {
 	Flags         func(*config.Config) // changes the configuration before it is validated
 	World         string               // see LoadNamedWorld
 	Loaded        *worldfile.World     // World, if the caller has loaded it
+	Open          worldfile.Open       // reads worlds, PlayerConfigs and the files that they name; default ReadFile
 	PlayerConfigs []string             // Player configuration files to store with the world
 	Recordings    []Recording
 	// OtherRobots says that the rules apply to other robots than those of the configuration's
@@ -55,8 +56,10 @@ type Scenario struct {
 	World    *worldfile.World // Inputs.World, or else the first recorded world; nil if there is none
 	Name     string           // of World, as conditions see it
 	Warnings problem.List
+	Open     worldfile.Open // see Inputs.Open; never nil
 
 	worldFile     string
+	parameters    recording.Parameters // of World, and of the worlds of Player configurations
 	playerConfigs []string
 	settings      config.Scenario          // the keys that an input sets
 	starts        startPoses               // of Inputs.World; nil: each recording's world applies
@@ -81,17 +84,26 @@ func (e *Error) Error() string { return e.Problems.Err().Error() }
 
 // Resolve reads and combines the inputs. Its error is an *Error.
 func Resolve(in Inputs) (*Scenario, error) {
-	s := &Scenario{worldFile: in.World, playerConfigs: in.PlayerConfigs}
+	s := &Scenario{worldFile: in.World, playerConfigs: in.PlayerConfigs, Open: ReadFile}
+	if in.Open != nil {
+		s.Open = in.Open
+	}
 	cache := cmp.Or(in.Cache, &Cache{})
 	var problems problem.List
 	if in.World != "" {
-		if s.World = in.Loaded; s.World == nil {
+		switch {
+		case in.Loaded != nil:
+			s.World = in.Loaded
+		case in.Open != nil:
+			s.World, problems = loadNamedWorld(in.Open, in.World)
+		default:
 			s.World, problems = cache.world(in.World)
 		}
 		if s.World != nil && IsPlayerConfig(in.World) {
 			s.worldFile = s.World.File
 		}
 		s.Name, s.starts = WorldName(s.worldFile), startPosesOf(s.World)
+		s.noteParameters(s.Name, s.World)
 	}
 	settings, more := cache.configuration(in.ConfigFiles, s.flags(in.Flags))
 	if len(in.ConfigFiles) > 0 || in.Flags != nil { // the defaults can fail only on a broker's keys

@@ -6,6 +6,7 @@ import (
 
 	"callboard/bridge/config"
 	"callboard/internal/problem"
+	"callboard/player"
 	"callboard/sim/worldfile"
 )
 
@@ -19,9 +20,16 @@ func startPosesOf(w *worldfile.World) startPoses {
 	}
 	all := startPoses{}
 	var ordinal uint32
+	world := &config.StartWorld{}
 	for _, m := range w.All() {
+		if m.Parent == nil {
+			world.Models = append(world.Models, config.StartModel{Name: m.Name, Pose: planar(m.Pose), IsRobot: m.Position != nil})
+		}
 		if m.Position != nil {
 			all[m.Name] = startOf(m)
+			all[m.Name].Pose = planar(m.Pose)
+			all[m.Name].Odometry = planar(m.StartOdometry())
+			all[m.Name].World = world
 			ordinal++
 			all[m.Name].Ordinal = ordinal
 			all[m.Auto] = cmp.Or(all[m.Auto], all[m.Name])
@@ -29,6 +37,8 @@ func startPosesOf(w *worldfile.World) startPoses {
 	}
 	return all
 }
+
+func planar(p worldfile.Pose) player.Transform { return player.Transform{X: p.X, Y: p.Y, Yaw: p.A} }
 
 // startOf returns the odometry frame of a position model. With gps localization,
 // Stage ignores localization_origin.
@@ -42,23 +52,28 @@ func startOf(m *worldfile.Model) *config.Start {
 
 // AddStartPoses gives the robots of Player configurations their start poses. It is for
 // Player servers that are stored in a fleet; Resolve does this itself.
-func AddStartPoses(c *config.Config) problem.List { return (&Scenario{Config: c}).addStartPoses() }
+func AddStartPoses(c *config.Config) problem.List {
+	return (&Scenario{Config: c, Open: ReadFile}).addStartPoses()
+}
 
 // addStartPoses gives the robots of all Player servers their start poses, from the
 // world file of their Player configuration or else from the scenario's world. A world
 // that does not load has none, which is a warning.
 func (s *Scenario) addStartPoses() (warnings problem.List) {
 	loaded := map[string]startPoses{}
+	worlds := map[string]*worldfile.World{}
 	for i := range s.Config.Players {
 		p := &s.Config.Players[i]
 		if _, done := loaded[p.WorldFile]; !done && p.WorldFile != "" {
-			w, problems := LoadWorld(ReadFile, p.WorldFile)
+			w, problems := LoadWorld(s.Open, p.WorldFile)
 			warnings = append(warnings, unloaded(p.WorldFile, problems)...)
 			if w != nil {
 				warnings = append(warnings, w.Warnings...)
 			}
 			loaded[p.WorldFile] = startPosesOf(w)
+			worlds[p.WorldFile] = w
 		}
+		s.noteParameters(p.World, worlds[p.WorldFile])
 		starts := loaded[p.WorldFile]
 		if p.WorldFile == "" && (p.World == "" || p.World == s.Name) {
 			starts = s.starts

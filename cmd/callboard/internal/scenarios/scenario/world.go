@@ -28,19 +28,23 @@ func LoadWorld(open worldfile.Open, name string) (*worldfile.World, problem.List
 // LoadNamedWorld loads the world that a value of --world names: a world file, a ROS map,
 // a bundled world, or the world of a Player configuration.
 func LoadNamedWorld(name string) (*worldfile.World, problem.List) {
+	return loadNamedWorld(ReadFile, name)
+}
+
+func loadNamedWorld(open worldfile.Open, name string) (*worldfile.World, problem.List) {
 	if !IsPlayerConfig(name) {
-		return LoadWorld(bundled.Resolve(ReadFile, name))
+		return LoadWorld(bundled.Resolve(open, name))
 	}
-	file, problems := configuredWorld(name)
+	file, problems := configuredWorld(open, name)
 	if file == "" {
 		return nil, problems
 	}
-	return LoadWorld(ReadFile, file)
+	return LoadWorld(open, file)
 }
 
 // configuredWorld returns the world file of a Player configuration, or else errors.
-func configuredWorld(name string) (file string, problems problem.List) {
-	cfg, all := playercfg.Load(playercfg.Config{Open: ReadFile, Name: name})
+func configuredWorld(open worldfile.Open, name string) (file string, problems problem.List) {
+	cfg, all := playercfg.Load(playercfg.Config{Open: playercfg.Open(open), Name: name})
 	if cfg == nil {
 		return "", slices.DeleteFunc(all, func(p problem.Problem) bool { return p.Warning })
 	}

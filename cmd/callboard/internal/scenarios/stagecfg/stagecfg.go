@@ -1,4 +1,4 @@
-// Package stagecfg generates the Player configuration that serves a Stage world.
+// Package stagecfg generates the Player configuration that serves a Stage world, and knows the quirks of Stage's plug-ins.
 package stagecfg
 
 import (
@@ -6,6 +6,7 @@ import (
 	"math"
 	"strings"
 
+	"callboard/internal/problem"
 	"callboard/sim/worldfile"
 )
 
@@ -44,13 +45,14 @@ driver
 
 // Generate returns a configuration with a port for each robot; more than 256 robots share
 // ports. worldPath is the world file's path, relative to the configuration.
-func Generate(world *worldfile.World, worldPath string, firstPort int) ([]byte, error) {
+// The warnings name the devices that are left out, because plug-ins claim them.
+func Generate(world *worldfile.World, worldPath string, firstPort int) ([]byte, problem.List, error) {
 	if strings.ContainsAny(worldPath, "\"\r\n") {
-		return nil, fmt.Errorf("%q: Player cannot read a path with a quotation mark or line break; rename it", worldPath)
+		return nil, nil, fmt.Errorf("%q: Player cannot read a path with a quotation mark or line break; rename it", worldPath)
 	}
 	robots := findRobots(world.Models)
 	if len(robots) == 0 {
-		return nil, fmt.Errorf("%s has no robots; expected a position model", world.File)
+		return nil, nil, fmt.Errorf("%s has no robots; expected a position model", world.File)
 	}
 	byName := map[string]*worldfile.Model{}
 	for _, m := range world.All() {
@@ -59,13 +61,15 @@ func Generate(world *worldfile.World, worldPath string, firstPort int) ([]byte, 
 	text := fmt.Appendf(nil, header, firstPort, worldPath)
 	robotsPerPort := (len(robots) + maxPorts - 1) / maxPorts
 	if highest := math.MaxUint16 - (len(robots)-1)/robotsPerPort; firstPort < 1 || firstPort > highest {
-		return nil, fmt.Errorf("the robots of %s cannot start at port %d; expected 1 to %d", world.File, firstPort, highest)
+		return nil, nil, fmt.Errorf("the robots of %s cannot start at port %d; expected 1 to %d", world.File, firstPort, highest)
 	}
 	nextIndex := map[string]int{} // by port and interface
+	omitted := omissions{robots: map[claim][]string{}}
 	for i, robot := range robots {
+		served, claims := servedModels(robot)
 		text = append(text, `driver ( name "stage" provides [`...)
-		for _, interf := range listInterfaces(robot) {
-			prefix := fmt.Sprintf("%d:%s", firstPort+i/robotsPerPort, interf)
+		for _, m := range served {
+			prefix := fmt.Sprintf("%d:%s", firstPort+i/robotsPerPort, interfaces[m.Type])
 			text = fmt.Appendf(text, ` "%s:%d"`, prefix, nextIndex[prefix])
 			nextIndex[prefix]++
 		}
@@ -73,9 +77,17 @@ func Generate(world *worldfile.World, worldPath string, firstPort int) ([]byte, 
 		if byName[name] != robot { // a later model has taken the name
 			name = robot.Auto
 		}
-		text = fmt.Appendf(text, " ] model \"%s\" )\n", name)
+		text = fmt.Appendf(text, " ] model \"%s\" )", name)
+		if len(claims) > 0 {
+			text = append(text, " # left out for a ctrl plug-in:"...)
+		}
+		for _, c := range claims {
+			text = append(text, " "+c.modelType...)
+			omitted.add(c, name)
+		}
+		text = append(text, '\n')
 	}
-	return text, nil
+	return text, omitted.warnings(), nil
 }
 
 // findRobots returns the position models that are not part of another.
@@ -90,13 +102,13 @@ func findRobots(models []*worldfile.Model) (robots []*worldfile.Model) {
 	return robots
 }
 
-// listInterfaces returns an interface for each device on m, in the order in which Stage assigns them.
-func listInterfaces(m *worldfile.Model) (all []string) {
-	if interf, ok := interfaces[m.Type]; ok {
-		all = append(all, interf)
+// listDevices returns the models on m that Player can serve, in the order in which Stage assigns them.
+func listDevices(m *worldfile.Model) (all []*worldfile.Model) {
+	if _, ok := interfaces[m.Type]; ok {
+		all = append(all, m)
 	}
 	for _, child := range m.Children {
-		all = append(all, listInterfaces(child)...)
+		all = append(all, listDevices(child)...)
 	}
 	return all
 }

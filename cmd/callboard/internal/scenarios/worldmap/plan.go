@@ -19,6 +19,8 @@ type Plan struct {
 	Name     string     `json:"name"`
 	Bounds   [4]float64 `json:"bounds"` // xmin, ymin, xmax, ymax, m
 	Outlines []Outline  `json:"outlines"`
+	// Parameters are those of a generated world. They reach a recording of any broker this way.
+	Parameters map[string]string `json:"parameters,omitempty"`
 }
 
 // Outline is a wall or an obstacle.
@@ -31,7 +33,7 @@ type Outline struct {
 // Draw draws the plan of a world, as JSON.
 func Draw(name string, w *sim.World) ([]byte, error) {
 	low, high := w.Bounds()
-	plan := Plan{Name: name, Bounds: [4]float64{low.X, low.Y, high.X, high.Y}, Outlines: []Outline{}}
+	plan := Plan{Name: name, Bounds: [4]float64{low.X, low.Y, high.X, high.Y}, Outlines: []Outline{}, Parameters: w.File().Parameters}
 	for _, o := range w.Still() {
 		points := make([][2]float64, len(o.Points))
 		for i, p := range o.Points {

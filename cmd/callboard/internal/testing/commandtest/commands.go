@@ -17,6 +17,7 @@ import (
 	"syscall"
 
 	"callboard/bridge/extensions/standby/side"
+	"callboard/clients/web"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/program"
 	"callboard/internal/testing/rig"
@@ -88,6 +89,8 @@ func (r *ReloadRig) Spawn(data, input string, output io.Writer, args []string) R
 	args = r.resolveFiles(args)
 	return network.Spawn(data, func(ctx context.Context, host *rig.Process) error {
 		env := &cmdutil.Env{
+			Page: web.FS(),
+
 			Name:   "callboard",
 			Stdin:  strings.NewReader(input),
 			Stdout: output,

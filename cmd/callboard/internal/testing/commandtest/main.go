@@ -10,6 +10,7 @@ import (
 	"runtime"
 	"testing"
 
+	"callboard/clients/web"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/program"
 	"callboard/internal/testing/systemtest"
@@ -31,7 +32,7 @@ func shareHelpFlag() { cli.HelpFlag = sharedFlag{cli.HelpFlag.(*cli.BoolFlag)} }
 
 // RunSuite runs a package's tests with the command callboard on the PATH.
 func RunSuite(m *testing.M) {
-	testscript.Main(suite{m}, map[string]func(){"callboard": func() { os.Exit(program.Execute()) }})
+	testscript.Main(suite{m}, map[string]func(){"callboard": func() { os.Exit(program.Execute(web.FS())) }})
 }
 
 // suite runs the tests after testscript has put the test binary on the PATH, as callboard.

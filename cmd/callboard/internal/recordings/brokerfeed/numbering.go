@@ -1,0 +1,183 @@
+package brokerfeed
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"slices"
+	"time"
+
+	"callboard/bridge/node"
+	callboard "callboard/clients/go"
+	"callboard/subscribe/protocol"
+)
+
+// sampleInterval is the time between two questions for the last numbers while the recording runs.
+const sampleInterval = time.Second
+
+// minBacklog is the delay from which notifications are dated by the samples.
+const minBacklog = 250 * time.Millisecond
+
+// maxReplyTime exceeds the time for which a broker waits for the others. A slower reply may answer a
+// question that was delayed or repeated, so it dates nothing.
+const maxReplyTime = 6 * time.Second
+
+// lastNumbers is a reply of the client's broker.
+type lastNumbers struct {
+	askedAt       time.Time
+	took          time.Duration
+	brokers       []node.Numbering
+	unlisted      []string // brokers that are reachable, but have not answered in time
+	isUnsupported bool
+}
+
+// askForLastNumbers asks until ctx ends, since a broker that is unreachable may return.
+func askForLastNumbers(ctx context.Context, client *callboard.Client, interval time.Duration, replies chan<- lastNumbers) {
+	for ctx.Err() == nil {
+		reply := lastNumbers{askedAt: time.Now()}
+		list, unlisted, err := client.ListPartial(ctx, protocol.SequencesOf+client.ID())
+		reply.took = time.Since(reply.askedAt)
+		reply.unlisted = unlisted
+		if refusal, ok := errors.AsType[*callboard.Error](err); ok {
+			reply.isUnsupported = refusal.Code == protocol.BadMessage
+		}
+		if reply.isUnsupported || err == nil && json.Unmarshal(list, &reply.brokers) == nil {
+			select {
+			case replies <- reply:
+			case <-ctx.Done():
+			}
+		}
+		if reply.isUnsupported {
+			return
+		}
+		select {
+		case <-time.After(interval - time.Since(reply.askedAt)):
+		case <-ctx.Done():
+		}
+	}
+}
+
+// sample is the last number that a source had assigned at a time of the recorder's clock.
+type sample struct {
+	at   time.Time
+	last uint64
+}
+
+// sourceHistory dates the notifications of one source. The replies that it gets its samples from
+// overtake a backlog, so they show when a late notification was numbered.
+type sourceHistory struct {
+	samples    []sample  // from the latest one that is not ahead of the received notifications
+	logged     time.Time // of the latest event
+	hasBacklog bool
+}
+
+// add takes a new sample, and drops those that the received notifications have passed.
+func (h *sourceHistory) add(s sample, received uint64) {
+	h.samples = append(h.samples, s)
+	for len(h.samples) > 1 && h.samples[1].last <= received {
+		h.samples = h.samples[1:]
+	}
+}
+
+// reaching returns the index of the first sample that has reached a number, or -1.
+func (h *sourceHistory) reaching(seq uint64) int {
+	return slices.IndexFunc(h.samples, func(s sample) bool { return s.last >= seq })
+}
+
+// logTimeOf returns when a notification would have arrived without a backlog.
+// Estimates are less exact than a prompt arrival, so they begin only once a delay is certain.
+func (h *sourceHistory) logTimeOf(seq uint64, arrivedAt time.Time) time.Time {
+	i := h.reaching(seq)
+	h.hasBacklog = i >= 0 && (h.hasBacklog || arrivedAt.Sub(h.samples[i].at) > minBacklog)
+	logged := arrivedAt
+	if h.hasBacklog {
+		numberedAt, _ := h.numberedAt(seq)
+		logged = earlier(logged, numberedAt)
+	}
+	return later(h.logged, logged)
+}
+
+// numberedAt estimates when the source assigned a number. It reports false if no sample has reached that number.
+func (h *sourceHistory) numberedAt(seq uint64) (time.Time, bool) {
+	i := h.reaching(seq)
+	if i < 0 {
+		return time.Time{}, false
+	}
+	after := h.samples[i]
+	if i == 0 {
+		return after.at, true
+	}
+	before := h.samples[i-1]
+	share := float64(seq-before.last) / float64(after.last-before.last)
+	return before.at.Add(time.Duration(share * float64(after.at.Sub(before.at)))), true
+}
+
+// takeSamples keeps the numbers of a reply.
+func (b *brokerSource) takeSamples(reply lastNumbers) {
+	if reply.took > maxReplyTime {
+		return
+	}
+	session := b.client.State().Session
+	at := b.notAfterStop(reply.askedAt)
+	for _, answer := range reply.brokers {
+		for _, sequence := range answer.Sequences {
+			if sequence.Session == session {
+				b.historyOf(sequence.Source).add(sample{at, sequence.Last}, b.received[sequence.Source])
+			}
+		}
+	}
+}
+
+func (b *brokerSource) historyOf(source string) *sourceHistory {
+	if b.histories[source] == nil {
+		b.histories[source] = &sourceHistory{}
+	}
+	return b.histories[source]
+}
+
+// logTimeOf returns the log time of an event's records. A query judges sensors and compares worlds by
+// that time, so a backlog would make its own robots seem late, and all others seem to end early.
+func (b *brokerSource) logTimeOf(event callboard.Event, arrivedAt time.Time) time.Time {
+	source, _ := placeOf(event)
+	if source == "" {
+		return b.notAfterStop(arrivedAt)
+	}
+	history := b.historyOf(source)
+	next := b.received[source] + 1 // also for an event without a number, which precedes that notification
+	history.logged = b.notAfterStop(history.logTimeOf(next, arrivedAt))
+	return history.logged
+}
+
+// completeUntil returns the time up to which a source's notifications have arrived, or zero if that is unknown.
+func (b *brokerSource) completeUntil(source string) time.Time {
+	history := b.historyOf(source)
+	if numberedAt, isKnown := history.numberedAt(b.received[source] + 1); isKnown {
+		return numberedAt
+	}
+	if len(history.samples) == 0 {
+		return history.logged
+	}
+	return later(history.logged, history.samples[len(history.samples)-1].at)
+}
+
+// notAfterStop limits a time to the end of the recording, since no reading after that is recorded.
+func (b *brokerSource) notAfterStop(t time.Time) time.Time {
+	if b.stoppedAt.IsZero() {
+		return t
+	}
+	return earlier(t, b.stoppedAt)
+}
+
+func earlier(a, b time.Time) time.Time {
+	if b.Before(a) {
+		return b
+	}
+	return a
+}
+
+func later(a, b time.Time) time.Time {
+	if b.After(a) {
+		return b
+	}
+	return a
+}

@@ -1,0 +1,160 @@
+package viewer
+
+import (
+	"context"
+	"encoding/binary"
+	"encoding/json"
+	"math"
+	"slices"
+	"strconv"
+	"sync"
+	"sync/atomic"
+
+	"callboard/bridge/recording/query"
+	"callboard/bridge/recording/search"
+	"callboard/cmd/callboard/internal/recordings/runs"
+	"callboard/player"
+	"callboard/subscribe/protocol"
+	"callboard/subscribe/view"
+)
+
+const (
+	// rounding, in s, lets a position in whole milliseconds include the readings that query prints with that time.
+	rounding = 0.0005
+	// otherClock is how far, in s, a timestamp must lie outside the timeline to be from a device's own clock.
+	otherClock = 60
+)
+
+var poseValues = map[string]string{"x": "pose.x", "y": "pose.y", "yaw": "pose.yaw"}
+
+// placed is a notification with its place on the timeline and on the map.
+type placed struct {
+	At           float64         `json:"at"`   // s on the timeline
+	Pose         json.RawMessage `json:"pose"` // poseValues; null if they are unknown
+	Notification protocol.Notify `json:"notification"`
+}
+
+// notificationSearch finds the notifications that query prints for some subscriptions, one trial or stream at a time.
+type notificationSearch struct {
+	viewer        *Viewer
+	subscriptions []protocol.Subscription
+	// until returns a time in s on the timeline. Later notifications may be omitted. It may decrease during the search.
+	until func() float64
+	// wantsReading reports whether a notification needs its reading. It gets the timestamp, and the
+	// same time on the timeline. nil: all do.
+	wantsReading func(robot string, stamp, at float64) bool
+	observe      func(robot string, a *view.Arrival, at float64) // takes each reading; may be nil
+	take         func(*placed)                                   // unlike the others, is called from one goroutine
+}
+
+// query gives each subscription a twin that selects the pose, because Select would replace the reading.
+// The IDs are indexes, so that they cannot collide.
+func (s *notificationSearch) query(to float64) (*query.Query, error) {
+	both := slices.Concat(s.subscriptions, s.subscriptions)
+	for i := range both {
+		both[i].ID = strconv.Itoa(i)
+		if i >= len(s.subscriptions) {
+			both[i].Select = poseValues
+		}
+	}
+	v := s.viewer
+	m := v.scenario.Matching()
+	q, err := query.New(query.Config{
+		Subscriptions: both, To: &to, Annotate: v.scenario.Annotate,
+		Zones: m.Zones, ConditionLength: m.ConditionLength, HistoryMemory: m.HistoryMemory, Proximity: m.Proximity,
+	})
+	if err == nil {
+		err = q.CheckTopics(v.topics)
+	}
+	if err != nil {
+		return nil, &protocol.Problem{Code: protocol.BadCondition, Message: err.Error()}
+	}
+	return q, nil
+}
+
+// run calls take for each notification of a trial, in the order of the recording.
+func (s *notificationSearch) run(ctx context.Context, trial runs.Run) error {
+	offsets := s.viewer.clockOffsets(trial)
+	greatestOffset := 0.0
+	for _, offset := range offsets {
+		greatestOffset = max(greatestOffset, offset)
+	}
+	q, err := s.query(s.until() + greatestOffset + rounding)
+	if err != nil {
+		return err
+	}
+	stretches := s.viewer.stretchesOf(trial)
+	if !slices.ContainsFunc(stretches, func(one *stretch) bool { return one.From <= s.until()+maxLateness }) {
+		return nil
+	}
+	start := s.viewer.start()
+	end := start + s.viewer.replay.Progress().Length.Seconds()
+	place := func(robot string, stamp, robotTime float64) float64 {
+		if at := stamp - offsets[robot]; at > start-otherClock && at < end+otherClock {
+			return at
+		}
+		return robotTime - offsets[robot]
+	}
+	horizon := newHorizon(stretches)
+	var robotTimes sync.Map // by name, a *float64 that belongs to the robot's goroutine
+	var found sync.Map      // by number, a *placed between Format and Write
+	var count atomic.Uint64
+	_, err = s.viewer.search(ctx, trial, search.Config{
+		Query: q,
+		EndsAt: func(robot string, device player.Addr, stamp float64) bool {
+			return horizon.isPassed(robotDevice{robot, device}, stamp, s.until()+greatestOffset+rounding)
+		},
+		Sink: func(robot string) query.Sink {
+			now := new(start + offsets[robot])
+			robotTimes.Store(robot, now)
+			return query.Sink{
+				WantsReading: func(stamp float64) bool {
+					return s.wantsReading == nil || s.wantsReading(robot, stamp, place(robot, stamp, *now))
+				},
+				Observe: func(a *view.Arrival, _ func(int) bool) {
+					if s.observe != nil {
+						s.observe(robot, a, place(robot, a.Time, *now))
+					}
+					*now = a.Time + a.Offset
+				},
+			}
+		},
+		Format: func(dst []byte, n *protocol.Notify) []byte {
+			p := s.copyOf(n)
+			now, _ := robotTimes.Load(n.Robot)
+			p.At = place(n.Robot, n.Time, *now.(*float64))
+			number := count.Add(1)
+			found.Store(number, p)
+			return binary.BigEndian.AppendUint64(dst, number)
+		},
+		Write: func(_ uint64, text []byte) error {
+			stored, _ := found.LoadAndDelete(binary.BigEndian.Uint64(text))
+			if p := stored.(*placed); len(p.Notification.Subscriptions) > 0 && !math.IsNaN(p.At) {
+				s.take(p)
+			}
+			return nil
+		},
+	})
+	return err
+}
+
+// copyOf returns a notification that outlasts the call of Format, with the caller's IDs and without the twins.
+func (s *notificationSearch) copyOf(n *protocol.Notify) *placed {
+	p := &placed{Notification: protocol.Notify{
+		Op: protocol.OpNotify, Robot: n.Robot, Interface: n.Interface, Index: n.Index, Time: n.Time, Trial: n.Trial, Reading: slices.Clone(n.Reading),
+	}}
+	for _, matched := range n.Subscriptions {
+		i, _ := strconv.Atoi(matched.ID) // query has numbered them
+		matched.Values = slices.Clone(matched.Values)
+		if i >= len(s.subscriptions) {
+			p.Pose = matched.Values
+			continue
+		}
+		matched.ID = s.subscriptions[i].ID
+		if matched.State != nil {
+			matched.State = new(*matched.State)
+		}
+		p.Notification.Subscriptions = append(p.Notification.Subscriptions, matched)
+	}
+	return p
+}

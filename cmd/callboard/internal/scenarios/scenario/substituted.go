@@ -1,0 +1,108 @@
+package scenario
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"callboard/cmd/callboard/internal/scenarios/bundled"
+	"callboard/internal/lexer"
+	"callboard/internal/problem"
+	"callboard/player/playercfg"
+	"callboard/sim/worldfile"
+)
+
+// Substituted is a Player configuration or a world, and the files that it includes, with
+// each ${NAME} replaced. Its methods are safe for concurrent use.
+type Substituted struct {
+	texts map[string][]byte // by the name under which the loaders open them
+	world string            // its file
+	used  map[string]string // values by name
+}
+
+// Substitute reads a Player configuration or a world. Its error is an *Error with the placeholders
+// that have no usable value. It leaves other problems to the caller, who loads the files through Open.
+func Substitute(name string, isPlayerConfig bool, values map[string]string) (*Substituted, error) {
+	s := &Substituted{texts: map[string][]byte{}, used: map[string]string{}}
+	if _, isBundled := bundled.Find(name); isBundled && !isPlayerConfig {
+		return s, nil
+	}
+	var problems problem.List
+	valueOf := func(p lexer.Placeholder) string {
+		value, isGiven := values[p.Name]
+		switch {
+		case !isGiven:
+			problems.Errorf(p.Pos, "${%[1]s} has no value; expected --vary %[1]s=LIST%[2]s", p.Name, suggestName(p.Name, values))
+			return "0" // lets the parser reach the later includes
+		case strings.ContainsAny(value, "\r\n"):
+			problems.Errorf(p.Pos, "the value of ${%s} has a line break; expected one line", p.Name)
+		case p.InString && strings.Contains(value, `"`):
+			problems.Errorf(p.Pos, "the value of ${%s} has a quotation mark, which would end this string; expected none", p.Name)
+		case !p.InString && lexer.HasComment(value):
+			problems.Errorf(p.Pos, "the value of ${%s} has a #, which would make the rest of this line a comment; expected it only in a string", p.Name)
+		}
+		s.used[p.Name] = value
+		return value
+	}
+	open := func(file string) ([]byte, error) {
+		if text, isRead := s.texts[file]; isRead {
+			return text, nil
+		}
+		data, err := ReadFile(file)
+		if err != nil {
+			return nil, err
+		}
+		s.texts[file] = []byte(lexer.Substitute(file, string(data), valueOf))
+		return s.texts[file], nil
+	}
+	if !isPlayerConfig {
+		s.world = name
+	} else if cfg, _ := playercfg.Load(playercfg.Config{Open: open, Name: name}); cfg != nil {
+		s.world, _, _ = cfg.Worldfile()
+	}
+	if s.world != "" {
+		ParseWorld(open, s.world) // unlike LoadWorld, it opens no bitmap
+	}
+	if len(problems) > 0 {
+		return nil, &Error{problems}
+	}
+	return s, nil
+}
+
+func suggestName(name string, values map[string]string) string {
+	if near := problem.Nearest(name, slices.Sorted(maps.Keys(values))); near != "" {
+		return "; did you mean ${" + near + "}?"
+	}
+	return ""
+}
+
+// Open is ReadFile, with the placeholders replaced in configurations and worlds.
+func (s *Substituted) Open(name string) ([]byte, error) {
+	if text, isSubstituted := s.texts[name]; isSubstituted {
+		return text, nil
+	}
+	return ReadFile(name)
+}
+
+// Names returns the names of the files, in no order.
+func (s *Substituted) Names() []string { return slices.Collect(maps.Keys(s.texts)) }
+
+// World returns the name of the world file, or "" if the configuration names none or does not load.
+func (s *Substituted) World() string { return s.world }
+
+// Used returns the values that the files use, by name. The caller must not modify it.
+func (s *Substituted) Used() map[string]string { return s.used }
+
+// FormatValues returns text such as "MAP=cave SPEED=0.3".
+func FormatValues(values map[string]string) string {
+	var pairs []string
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		pairs = append(pairs, name+"="+values[name])
+	}
+	return strings.Join(pairs, " ")
+}
+
+// ParseWorld is worldfile.Parse with the folders of STAGEPATH.
+func ParseWorld(open worldfile.Open, name string) (*worldfile.File, problem.List) {
+	return worldfile.Parse(open, name, stagePath()...)
+}
