@@ -33,6 +33,8 @@ type eventBridge interface {
 	SetLatched(topic string, data []byte)
 	SetPublisher(topic string, isRunning bool)
 	setWeakLink(isWeak bool)
+	// burst queues all that publish sends before the link takes more from the queue.
+	burst(publish func())
 }
 
 type mockEventBridge struct{ *roslivetest.Bridge }
@@ -53,6 +55,9 @@ func (b mockEventBridge) setWeakLink(isWeak bool) {
 	}
 }
 
+// burst needs no stall, because simulated time does not pass while publish runs.
+func (mockEventBridge) burst(publish func()) { publish() }
+
 type sdkEventBridge struct {
 	*sdktest.Server
 	link *sdktest.Link
@@ -64,6 +69,13 @@ func (b sdkEventBridge) setWeakLink(isWeak bool) {
 	} else {
 		b.link.SetRate(0)
 	}
+}
+
+func (b sdkEventBridge) burst(publish func()) {
+	b.link.Stall(func() {
+		publish()
+		b.Flush()
+	})
 }
 
 // eventRobot is a ROS robot r0 with a broker, and a controller that insists on driving.

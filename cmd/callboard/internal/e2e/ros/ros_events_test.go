@@ -23,9 +23,11 @@ const (
 func losePress(r *eventRobot) {
 	r.Helper()
 	r.bridge.setWeakLink(true)
-	r.flood(900)
-	r.bridge.Publish("/stop", cdrBytes(1))
-	r.flood(2000)
+	r.bridge.burst(func() {
+		r.flood(900)
+		r.bridge.Publish("/stop", cdrBytes(1))
+		r.flood(2000)
+	})
 	r.insistFor(time.Second)
 	r.stops(ruleIsBlind)
 	r.bridge.setWeakLink(false)

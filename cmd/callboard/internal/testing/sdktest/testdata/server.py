@@ -68,6 +68,8 @@ class Bridge(ServerListener):
             self.channels[topic].log(data)
         elif op == "latch":
             self.latched[topic] = data
+        elif op == "flush":
+            report(op="flush")
         elif op == "exit":
             self.exited.add(topic)
             self.publish_graph()
