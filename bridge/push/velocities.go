@@ -119,11 +119,11 @@ func (s *session) watchVelocities() {
 	}
 }
 
-// isLost reports whether a connection has ended without a close frame from the client. That
+// isLost reports whether a connection has ended without an orderly close by the client. That
 // does not count if the broker has ended it for a shutdown, a takeover or a reload.
 func (s *session) isLost() bool {
 	endedByBroker := s.outbox.ended().reason == string(protocol.Unavailable) || s.revoked.Load() != nil
-	return !s.sentClose && !endedByBroker
+	return !s.isOrderly && !endedByBroker
 }
 
 // abandonVelocities ends the plain velocities that the session has read so far.

@@ -390,6 +390,13 @@ func (p *peer) gone(how string) error {
 		return errors.New("the connection does not end")
 	}
 	var closed *websocket.CloseError
+	if how == "lost" {
+		hasFrame := errors.As(p.ended, &closed) && closed.Code != websocket.CloseAbnormalClosure
+		if hasFrame && closed.Text != protocol.GivenUp {
+			return fmt.Errorf("it ended with %v, which leaves its plain velocities running", p.ended)
+		}
+		return nil
+	}
 	if how != "" && (!errors.As(p.ended, &closed) || strings.TrimSpace(strconv.Itoa(closed.Code)+" "+closed.Text) != how) {
 		return fmt.Errorf("it ended with %v, expected %s", p.ended, how)
 	}

@@ -76,9 +76,10 @@ func (c *Client) attach(ctx context.Context, conn *connection, a *attempt, welco
 		}
 	}
 	c.end(conn, err)
-	conn.finish()
 	if taken && isReplacement(err) {
 		conn.drain()
+	} else {
+		conn.close(protocol.GivenUp)
 	}
 	conn.socket.Close()
 	writer.Wait()

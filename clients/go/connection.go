@@ -262,10 +262,13 @@ func (n *connection) drain() {
 	}
 }
 
-// close is finish with a reason for the broker.
+// close is finish with a reason for the broker. The first reason counts.
 func (n *connection) close(reason string) {
 	n.mu.Lock()
-	n.closing, n.reason = true, reason
+	if !n.closing {
+		n.closing = true
+		n.reason = reason
+	}
 	n.mu.Unlock()
 	signal(n.wake)
 }

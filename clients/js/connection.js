@@ -5,6 +5,7 @@ import { subprotocols } from "./messages.js";
 
 const stagger = 250; // ms that a broker may take to answer before the next one is asked besides
 const normal = 1000; // the status of a close frame
+const givenUp = "lost"; // the reason of a close frame that the program has not asked for
 const probeTimeout = 2000; // ms
 const slowestPace = 4; // bytes per ms at which an announced message must arrive
 const certificateCodes = /CERT|UNABLE_TO_VERIFY|INVALID_CA|INVALID_PURPOSE|PATH_LENGTH_EXCEEDED|HOSTNAME_MISMATCH/;
@@ -101,10 +102,10 @@ export class Connection {
     else this.#socket.close();
   }
 
-  /** Ends it, and says so. */
+  /** Ends it, and says so. The broker then ends its plain velocities. */
   end(error) {
     if (this.over) return;
-    this.close(error);
+    this.close(error, givenUp);
     this.ended(error);
   }
 }

@@ -53,6 +53,10 @@ const (
 // that it does not come back.
 const Goodbye = "goodbye"
 
+// GivenUp is the reason of a close frame by which a client says that its program has not asked for
+// the close. Its plain velocities end, as if the connection were lost. A browser cannot omit the frame.
+const GivenUp = "lost"
+
 // Code says what kind of error it is; programs decide by it.
 type Code string
 

@@ -86,9 +86,9 @@ class Roamer {
     link_.unwritten = current_.socket->unwritten;
   }
 
-  void disconnect() {
+  void disconnect(const std::string& reason = "") {
     flush();
-    current_.close();
+    current_.close(reason);
     session_.detach();
   }
 
@@ -112,7 +112,7 @@ class Roamer {
     if (!ending) ending = check_current();
     if (!ending) return;
     const bool was_attached = link_.attached;
-    disconnect();
+    disconnect("lost");  // the broker then ends the connection's plain velocities
     if (was_attached) report_loss(*ending);
     else note_failure(current_.url, *ending);
   }

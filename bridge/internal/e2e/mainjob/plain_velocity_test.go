@@ -9,8 +9,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/gorilla/websocket"
+
 	callboard "callboard/clients/go"
 	"callboard/internal/testing/rig"
+	"callboard/subscribe/protocol"
 )
 
 // driveSite is a program on a host of its own, and a robot at the first of two brokers.
@@ -117,6 +120,28 @@ func TestPlainVelocityEndsWithItsConnection(t *testing.T) {
 			time.Sleep(10 * time.Millisecond)
 			s.player.Cable.Plug()
 			s.wantSpeedsAfter(time.Minute)
+		})
+	}
+}
+
+// A library that hears no heartbeats closes its connection, and that close frame may still arrive.
+func TestPlainVelocityEndsWhenItsClientGivesUp(t *testing.T) {
+	speedsByReason := map[string][]float64{protocol.GivenUp: {0.5, 0}, "": {0.5}}
+	for reason, speeds := range speedsByReason {
+		atEitherBroker(t, "reason="+reason, func(s *driveSite) {
+			dialer := websocket.Dialer{
+				Subprotocols:   []string{protocol.Subprotocol},
+				NetDialContext: func(ctx context.Context, _, address string) (net.Conn, error) { return s.host.Dial(ctx, address) },
+			}
+			socket, _, err := dialer.Dial(s.edge.WebSocketURL(), nil)
+			s.Must(err)
+			defer socket.Close()
+			s.Must(socket.WriteMessage(websocket.TextMessage, []byte(`{"op":"hello"}`)))
+			s.Must(socket.WriteMessage(websocket.TextMessage, []byte(`{"op":"command","id":"c","robot":"r0","name":"velocity","args":[0.5]}`)))
+			s.Until("the robot drives", func() bool { return s.robot.Speed() == 0.5 })
+			s.Must(socket.WriteMessage(websocket.CloseMessage, websocket.FormatCloseMessage(websocket.CloseNormalClosure, reason)))
+			s.wantSpeedsAfter(100*time.Millisecond, speeds...)
+			s.wantSpeedsAfter(time.Minute, speeds...)
 		})
 	}
 }
