@@ -38,8 +38,7 @@ func Execute(page fs.FS) int {
 				<-signals
 			}
 		}
-		cancel()
-		env.AwaitDrain(signals)
+		env.Interrupt(cancel, signals)
 		stopped(env, signals)
 		os.Exit(cmdutil.ExitFailed)
 	}()

@@ -49,7 +49,7 @@ func recordBroker(ctx context.Context, env *cmdutil.Env, c *cli.Context, r *reco
 	}
 	feed := brokerfeed.NewFeed(client, brokerfeed.Subscriptions(r.Output, cmdutil.TextsOf(c, "robot"), devices), r.Logger)
 	r.Source = func(ctx context.Context, put func(*recording.Record)) error {
-		drain, end := env.AllowDrain()
+		drain, end := env.AllowDrain(ctx)
 		defer end()
 		return feed.RunUntil(ctx, drain, put)
 	}
