@@ -89,6 +89,7 @@ var hardSchedules = map[string]schedule{
 	"a clock freezes behind a gateway":               {clocks: echoing, scanners: 2, faults: []fault{lag(8.12, 4), during(freezeClock, 14, 21.51), at(stepClock, 12, -0.9998), during(slowClients, 13.08, 15.22)}},
 	"a late scanner passes silent odometry":          {clocks: echoing, simulated: true, faults: []fault{lag(5, 4), during(dropOdometry, 9, 18)}},
 	"a gateway echoes a frozen scan":                 {clocks: echoing, simulated: true, faults: []fault{during(freezeScans, 15.13, 22), during(dropOdometry, 15.12, 20.55)}},
+	"a lone scan thaws behind a gateway":             {clocks: echoing, faults: []fault{during(freezeScans, 11.11, 13.37), during(dropOdometry, 9.47, 13.53), throttled(8.69, 12.93, 0.3)}},
 	"a gateway echoes a world's last pose":           {clocks: echoing, simulated: true, faults: []fault{during(newWorld, 7.64, 7.69), during(dropScans, 7.6, 14.61), during(dropOdometry, 9.28, 16.55)}},
 	"a scanner freezes after another clock's step":   {maySilenceHideStep: true, clocks: clocks{scanner: deviceClock{isOwn: true, ahead: -0.7}}, faults: []fault{at(stepClock, 7.71, 3), during(freezeScans, 8.41, 13.5), throttled(11.2, 13.84, 0.8)}},
 	"a frozen scan hides a step back":                {maySilenceHideStep: true, clocks: clocks{base: deviceClock{isOwn: true, ahead: -2}}, faults: []fault{during(freezeScans, 12.35, 19.41), at(stepClock, 13.38, -0.8998)}},

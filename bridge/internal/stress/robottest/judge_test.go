@@ -228,9 +228,17 @@ func (w *world) mayNeedForget(robot int) bool {
 			return hasTwoClocks || w.clocks.hasGateway || w.judges[robot].hidFreeze
 		case f.kind == stepClock:
 			return w.has(lagScans, robot, f.from) || w.maySilenceHideStep && w.wasSilentDuring(robot, f)
+		case f.kind == freezeScans:
+			return f.robot == robot && w.clocks.hasGateway && w.isLoneLeap(f)
 		}
 		return false
 	})
+}
+
+// isLoneLeap reports whether scans froze in a backlog while the odometry was silent. Behind an echo,
+// nothing then tells their leap from a step of the clock.
+func (w *world) isLoneLeap(freeze fault) bool {
+	return w.has(throttle, -1, freeze.from) && w.has(dropOdometry, freeze.robot, freeze.to)
 }
 
 // maxLatency is the greatest difference of clocks that the record takes for a latency.
