@@ -147,7 +147,10 @@ func (q *delayQueue) pop() {
 	if next.at.Epoch != q.at.Epoch {
 		q.latest = nil
 	}
-	q.previous, q.latest, q.at, q.time = q.latest, next.view, next.at, next.at.seconds()
+	q.previous = q.latest
+	q.latest = next.view
+	q.at = next.at
+	q.time = next.at.seconds()
 	if len(q.waiting) > short {
 		q.waiting[0], q.waiting = delayed{}, q.waiting[1:]
 	} else {
