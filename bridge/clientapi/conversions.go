@@ -1,6 +1,7 @@
 package clientapi
 
 import (
+	"bytes"
 	"hash/maphash"
 	"sync"
 	"sync/atomic"
@@ -16,7 +17,17 @@ func ReadingJSON(reading []byte) []byte {
 	if !protocol.IsCBOR(reading) && !protocol.IsPacked(reading) {
 		return reading
 	}
-	return toJSON.get(reading, protocol.JSON)
+	return toJSON.get(reading, convertToJSON)
+}
+
+// drafts hold JSON until its length is known, so that a result takes no more memory than it needs.
+var drafts = sync.Pool{New: func() any { return new([]byte) }}
+
+func convertToJSON(reading []byte) []byte {
+	draft := drafts.Get().(*[]byte)
+	defer drafts.Put(draft)
+	*draft = protocol.AppendObjectJSON((*draft)[:0], reading)
+	return bytes.Clone(*draft)
 }
 
 // ReadingForCBOR returns a packed reading in CBOR, and any other as it is. The result is shared.

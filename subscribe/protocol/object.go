@@ -54,6 +54,9 @@ func JSON(object []byte) []byte {
 	return appendObject(nil, object, false)
 }
 
+// AppendObjectJSON appends what JSON returns.
+func AppendObjectJSON(dst, object []byte) []byte { return appendObject(dst, object, false) }
+
 // appendObject appends an object as JSON, or as text for Seal.
 func appendObject(dst, object []byte, words bool) []byte {
 	if IsPacked(object) {

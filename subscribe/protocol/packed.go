@@ -108,28 +108,49 @@ func countEqual(numbers []float64, limit int) int {
 func countOfKind(numbers []float64, kind byte) int {
 	limit := min(len(numbers), maxSegment)
 	for i := 1; i < limit; i++ {
-		next, _ := kindOf(numbers[i])
-		isNarrower := kind == kindFloat64 && next == kindFloat32 || kind == kindUint16 && next == kindUint8
-		fits := next == kind || isNarrower
-		if !fits || !isFinite(numbers[i]) || countEqual(numbers[i:], minRun) == minRun {
+		f := numbers[i]
+		beginsRun := i+1 < len(numbers) && numbers[i+1] == f && countEqual(numbers[i:], minRun) == minRun
+		if beginsRun || !fitsSegment(f, kind) {
 			return i
 		}
 	}
 	return limit
 }
 
+// fitsSegment reports whether f is finite, and has a kind or the narrower one of its sort.
+func fitsSegment(f float64, kind byte) bool {
+	switch kind {
+	case kindFloat64:
+		return hasFraction(f)
+	case kindFloat32:
+		return hasFraction(f) && f == float64(float32(f))
+	case kindUint16:
+		return math.Float64bits(f) == math.Float64bits(float64(uint16(f)))
+	}
+	return math.Float64bits(f) == math.Float64bits(float64(uint8(f)))
+}
+
+// hasFraction is false for NaN and infinity.
+func hasFraction(f float64) bool { return math.Abs(f) < 1<<52 && f != float64(int64(f)) }
+
 func appendSegment(dst []byte, kind byte, count int, numbers []float64) []byte {
 	dst = append(dst, kind)
 	dst = binary.LittleEndian.AppendUint16(dst, uint16(count))
-	for _, f := range numbers {
-		switch kind {
-		case kindUint8:
+	switch kind {
+	case kindUint8:
+		for _, f := range numbers {
 			dst = append(dst, byte(f))
-		case kindUint16:
+		}
+	case kindUint16:
+		for _, f := range numbers {
 			dst = binary.LittleEndian.AppendUint16(dst, uint16(f))
-		case kindFloat32:
+		}
+	case kindFloat32:
+		for _, f := range numbers {
 			dst = binary.LittleEndian.AppendUint32(dst, math.Float32bits(float32(f)))
-		case kindFloat64:
+		}
+	case kindFloat64:
+		for _, f := range numbers {
 			dst = binary.LittleEndian.AppendUint64(dst, math.Float64bits(f))
 		}
 	}

@@ -5,9 +5,12 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"iter"
 	"math"
 	"slices"
 	"unicode/utf8"
+
+	"callboard/internal/decimal"
 )
 
 // PackedFrame is a decoded frame of SubprotocolPacked.
@@ -22,8 +25,9 @@ type PackedList struct {
 	Name    string
 	Numbers []float64 // NaN and infinity stand for null
 
-	offset int  // in Text, after the list's opening bracket
-	object span // of the owner, in Text
+	encoded encodedList
+	offset  int  // in Text, after the list's opening bracket
+	object  span // of the owner, in Text
 }
 
 var errPackedTruncated = errors.New("a list is truncated")
@@ -37,6 +41,11 @@ func DecodePacked(frame []byte) (PackedFrame, error) {
 	if err != nil {
 		return PackedFrame{}, fmt.Errorf("malformed packed frame: %w", err)
 	}
+	for i := range f.Lists {
+		list := &f.Lists[i]
+		list.Name = string(list.encoded.name)
+		list.Numbers = list.encoded.inflate()
+	}
 	return f, nil
 }
 
@@ -45,7 +54,7 @@ func isNotify(text []byte) bool {
 	return op.to > op.from && text[op.from] == '"' && string(unquoted(text[op.from:op.to])) == OpNotify
 }
 
-// decodePacked decodes a frame or an object. ownersOf returns the parts of text that may own a list, by number.
+// decodePacked decodes a frame or an object, and leaves its lists encoded. ownersOf returns the parts of text that may own a list, by number.
 func decodePacked(data []byte, ownersOf func(text []byte) []span) (PackedFrame, error) {
 	text, rest, _ := bytes.Cut(data, []byte{0})
 	if len(rest) == 0 {
@@ -54,8 +63,8 @@ func decodePacked(data []byte, ownersOf func(text []byte) []span) (PackedFrame, 
 	if !utf8.Valid(text) || !Valid(text) {
 		return PackedFrame{}, errors.New("it does not begin with JSON")
 	}
-	f := PackedFrame{Text: text}
-	owners := ownersOf(text)
+	const usualLists = 2 // a scan's ranges and intensities
+	f := PackedFrame{Text: text, Lists: make([]PackedList, 0, usualLists)}
 	for room := MaxPackedNumbers; len(rest) > 0; {
 		encoded, err := nextList(rest, room)
 		if err != nil {
@@ -63,23 +72,56 @@ func decodePacked(data []byte, ownersOf func(text []byte) []span) (PackedFrame, 
 		}
 		rest = rest[encoded.size:]
 		room -= encoded.count
-		var object span
-		if encoded.owner < len(owners) {
-			object = owners[encoded.owner]
-		}
-		place := findMember(text, object, string(encoded.name))
-		if string(text[place.from:place.to]) != "[]" {
-			return PackedFrame{}, fmt.Errorf("owner %d has no empty list %q", encoded.owner, encoded.name)
-		}
-		f.Lists = append(f.Lists, PackedList{Owner: encoded.owner, Name: string(encoded.name), Numbers: encoded.inflate(), offset: place.from + 1, object: object})
+		f.Lists = append(f.Lists, PackedList{Owner: encoded.owner, encoded: encoded})
+	}
+	if err := f.placeLists(ownersOf(text)); err != nil {
+		return PackedFrame{}, err
 	}
 	slices.SortFunc(f.Lists, func(a, b PackedList) int { return a.offset - b.offset })
 	for i := 1; i < len(f.Lists); i++ {
 		if f.Lists[i].offset == f.Lists[i-1].offset {
-			return PackedFrame{}, fmt.Errorf("the list %q appears twice", f.Lists[i].Name)
+			return PackedFrame{}, fmt.Errorf("the list %q appears twice", f.Lists[i].encoded.name)
 		}
 	}
 	return f, nil
+}
+
+// placeLists finds each list's place in Text. It reads an owner once for all its adjacent lists.
+func (f PackedFrame) placeLists(owners []span) error {
+	for rest := f.Lists; len(rest) > 0; {
+		owner := rest[0].Owner
+		count := 1
+		for count < len(rest) && rest[count].Owner == owner {
+			count++
+		}
+		if owner < len(owners) {
+			placeInObject(f.Text, owners[owner], rest[:count])
+		}
+		rest = rest[count:]
+	}
+	for _, list := range f.Lists {
+		if list.offset == 0 {
+			return fmt.Errorf("owner %d has no empty list %q", list.Owner, list.encoded.name)
+		}
+	}
+	return nil
+}
+
+// placeInObject leaves the offset of a list at 0 unless the last member with its name is an empty list.
+func placeInObject(text []byte, object span, lists []PackedList) {
+	for name, value := range membersOf(text, object) {
+		for i := range lists {
+			list := &lists[i]
+			if !bytes.Equal(name, list.encoded.name) {
+				continue
+			}
+			list.object = object
+			list.offset = 0
+			if string(text[value.from:value.to]) == "[]" {
+				list.offset = value.from + 1
+			}
+		}
+	}
 }
 
 // AppendJSON appends the notification as Subprotocol sends it.
@@ -90,31 +132,10 @@ func (f PackedFrame) appendFilled(dst []byte, words bool) []byte {
 	copied := 0
 	for _, list := range f.Lists {
 		dst = append(dst, f.Text[copied:list.offset]...)
-		dst = appendNumbers(dst, list.Numbers, words)
+		dst = list.encoded.appendText(dst, words)
 		copied = list.offset
 	}
 	return append(dst, f.Text[copied:]...)
-}
-
-// appendNumbers appends numbers with commas between them.
-func appendNumbers(dst []byte, numbers []float64, words bool) []byte {
-	var previous []byte // the last number's text
-	for i, f := range numbers {
-		if i > 0 {
-			dst = append(dst, ',')
-		}
-		start := len(dst)
-		switch {
-		case i > 0 && math.Float64bits(f) == math.Float64bits(numbers[i-1]):
-			dst = append(dst, previous...)
-		case words:
-			dst = AppendWord(dst, f, 64)
-		default:
-			dst = AppendFloat(dst, f)
-		}
-		previous = dst[start:]
-	}
-	return dst
 }
 
 // encodedList is a list whose segments are checked, but not inflated.
@@ -164,6 +185,41 @@ func (l encodedList) inflate() []float64 {
 		}
 	}
 	return numbers
+}
+
+// appendText appends the numbers with commas between them: as JSON, or as text for Seal.
+func (l encodedList) appendText(dst []byte, words bool) []byte {
+	for rest := l.segments; len(rest) > 0; {
+		s, _ := nextSegment(rest) // nextList has checked it
+		rest = rest[segmentHead+len(s.numbers):]
+		start := len(dst)
+		size := sizeOfKind(s.kind)
+		for numbers := s.numbers; len(numbers) > 0; numbers = numbers[size:] {
+			f := readNumber(s.kind, numbers)
+			if text, ok := decimal.Append(dst, f); ok {
+				dst = text
+			} else if words {
+				dst = AppendWord(dst, f, 64)
+			} else {
+				dst = AppendFloat(dst, f)
+			}
+			dst = append(dst, ',')
+		}
+		if s.stride == 0 {
+			dst = repeatTail(dst, start, s.count)
+		}
+	}
+	return dst[:len(dst)-1]
+}
+
+// repeatTail extends dst until the bytes from start stand there count times.
+func repeatTail(dst []byte, start, count int) []byte {
+	end := start + count*(len(dst)-start)
+	for len(dst) < end {
+		tail := dst[start:]
+		dst = append(dst, tail[:min(len(tail), end-len(dst))]...)
+	}
+	return dst
 }
 
 const segmentHead = 3 // the kind and the count
@@ -249,20 +305,31 @@ func findOwners(text []byte) []span {
 
 // findMember returns the value of an object's member. Of several with the name, the last counts.
 func findMember(text []byte, object span, name string) (found span) {
-	if object.from == object.to || text[object.from] != '{' {
-		return span{}
-	}
-	for i := skipBlanks(text, object.from+1); text[i] == '"'; {
-		keyEnd := skipText(text, i+1)
-		colon := skipBlanks(text, keyEnd)
-		from := skipBlanks(text, colon+1)
-		to := skipValue(text, from)
-		if string(unquoted(text[i:keyEnd])) == name {
-			found = span{from, to}
+	for key, value := range membersOf(text, object) {
+		if string(key) == name {
+			found = value
 		}
-		i = skipComma(text, to)
 	}
 	return found
+}
+
+// membersOf yields the names and values of an object, and nothing for any other value.
+func membersOf(text []byte, object span) iter.Seq2[[]byte, span] {
+	return func(yield func([]byte, span) bool) {
+		if object.from == object.to || text[object.from] != '{' {
+			return
+		}
+		for i := skipBlanks(text, object.from+1); text[i] == '"'; {
+			keyEnd := skipText(text, i+1)
+			colon := skipBlanks(text, keyEnd)
+			from := skipBlanks(text, colon+1)
+			to := skipValue(text, from)
+			if !yield(unquoted(text[i:keyEnd]), span{from, to}) {
+				return
+			}
+			i = skipComma(text, to)
+		}
+	}
 }
 
 // skipComma returns the start of the token after the value that ends at i, other than a comma.

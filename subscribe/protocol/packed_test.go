@@ -78,7 +78,14 @@ func objectOf(packer *Packer, number float64, lists ...[]float64) []byte {
 		if withList, ok := packer.AppendList(text, name, list); ok {
 			text = withList
 		} else {
-			text = append(appendNumbers(append(text, '['), list, true), ']')
+			text = append(text, '[')
+			for k, f := range list {
+				if k > 0 {
+					text = append(text, ',')
+				}
+				text = AppendWord(text, f, 64)
+			}
+			text = append(text, ']')
 		}
 	}
 	return packer.Seal(append(text, '}'))

@@ -66,7 +66,7 @@ func (p *Packer) Seal(text []byte) []byte {
 	whole := PackedFrame{Text: text} // only JSON can stand before packed lists
 	for _, place := range p.places {
 		list, _ := nextList(p.lists[place.start:], MaxPackedNumbers) // AppendList wrote it
-		whole.Lists = append(whole.Lists, PackedList{Numbers: list.inflate(), offset: place.offset})
+		whole.Lists = append(whole.Lists, PackedList{encoded: list, offset: place.offset})
 	}
 	return Seal(whole.appendFilled(nil, true))
 }
