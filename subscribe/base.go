@@ -50,9 +50,12 @@ func (s *Session) beginPass(pass int, a *view.Arrival) {
 func (s *Session) findWithSelection(pass int, a *view.Arrival) {
 	s.beginPass(pass, a)
 	before := len(s.sure)
+	readsUnseen := false
 	for _, k := range [...]int{int(a.Kind), everyKind} {
 		for _, r := range s.index.byKind[k] {
-			s.look(r, a)
+			if s.look(r, a) {
+				readsUnseen = true
+			}
 		}
 		if len(s.policies.watching[k]) > 0 {
 			s.watchers(k, a)
@@ -64,7 +67,7 @@ func (s *Session) findWithSelection(pass int, a *view.Arrival) {
 		kept := slices.DeleteFunc(s.sure[before:], func(e *entry) bool { return !s.tests(e.sub, a) })
 		s.sure = s.sure[:before+len(kept)]
 	}
-	if len(s.sure) > before && a.Kind.HasBeams() {
+	if readsUnseen {
 		kept := slices.DeleteFunc(s.sure[before:], s.eval.restsOnUnseen)
 		s.sure = s.sure[:before+len(kept)]
 	}
