@@ -127,7 +127,8 @@ func (s *Session) handOver(a *view.Arrival, inputLost bool) {
 
 func (s *Session) encodeReading(a *view.Arrival) []byte {
 	scan, isScan := a.View.(*view.Laser)
-	if !isScan || !s.config.Pack || a.Kind == view.KindNearest {
+	takesPacked := func(f found) bool { return f.entry.sub.whole() && !f.entry.sub.Unpacked }
+	if !isScan || !s.config.Pack || a.Kind == view.KindNearest || !slices.ContainsFunc(s.found, takesPacked) {
 		return s.encoder.encode(a)
 	}
 	s.eval.buffer = view.AppendPacking(s.eval.buffer[:0], scan, &s.eval.packer)
@@ -187,7 +188,7 @@ const maxPackedValues = protocol.MaxPackedNumbers / 2
 
 func (s *Session) selectedValues(e *entry, a *view.Arrival) []byte {
 	var packer *protocol.Packer
-	if s.config.Pack && s.eval.packedNumbers < maxPackedValues {
+	if s.config.Pack && !e.sub.Unpacked && s.eval.packedNumbers < maxPackedValues {
 		packer = &s.eval.packer
 	}
 	values := s.eval.values(&s.load, s.ticker, e, a, packer)

@@ -20,6 +20,9 @@ type Subscription struct {
 	// Allowed are the robot patterns that the client's token allows; none
 	// means all. CompileFor sets it.
 	Allowed []string
+	// Unpacked says that packing its matches gains nothing, because they go straight to a client
+	// that takes no packed objects. It still gets a packed reading if another subscription does.
+	Unpacked bool
 
 	program  *condition.Program
 	selected []selection // by name

@@ -77,6 +77,12 @@ type Outbox interface {
 	Close(code protocol.Code, reason string)
 }
 
+// PackedOutbox is an Outbox whose client may take packed objects as they are. Any other unpacks them.
+type PackedOutbox interface {
+	// TakesPacked reports whether it does.
+	TakesPacked() bool
+}
+
 // PacedOutbox is an Outbox that knows whether its client keeps up.
 type PacedOutbox interface {
 	// Roomy reports whether few messages wait. A message that can be put off should be otherwise.

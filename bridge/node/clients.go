@@ -34,6 +34,7 @@ func (n *Node) Disconnect(c uint64, how clientapi.Ending) {
 func (n *Node) Hello(ctx context.Context, c uint64, m protocol.Hello, grant clientapi.Grant) error {
 	if found := n.conns.find(api.Conn(c)); found != nil {
 		found.grant = grant
+		found.isAnonymous = m.Client == ""
 		if grant.Publish {
 			n.hosting.Greet(found.out, grant.Token, grant.Allows, &m, func(ctx context.Context) string { return found.findSession(ctx, n) })
 		}
@@ -48,7 +49,7 @@ func (n *Node) Hello(ctx context.Context, c uint64, m protocol.Hello, grant clie
 	}
 	var compiled []*subscribe.Subscription
 	for _, s := range m.Subscriptions {
-		sub, program, err := n.compile(s, grant)
+		sub, program, err := n.compile(c, s, grant)
 		if err == nil {
 			err = n.admit(ctx, c, sub, program)
 		}
@@ -81,7 +82,7 @@ func seen(grant clientapi.Grant) []string {
 
 // Subscribe adds a subscription.
 func (n *Node) Subscribe(ctx context.Context, c uint64, m protocol.Subscribe) error {
-	sub, program, err := n.compile(m.Subscription, n.conns.grant(c))
+	sub, program, err := n.compile(c, m.Subscription, n.conns.grant(c))
 	if err != nil {
 		return err
 	}
@@ -110,7 +111,7 @@ func (n *Node) Update(ctx context.Context, c uint64, m protocol.Update) error {
 	if !found {
 		return &protocol.Problem{Code: protocol.NotFound, Message: fmt.Sprintf("no subscription has the id %q", m.ID)}
 	}
-	sub, program, err := n.compile(m.Apply(old.Subscription), n.conns.grant(c))
+	sub, program, err := n.compile(c, m.Apply(old.Subscription), n.conns.grant(c))
 	if err != nil {
 		return err
 	}
@@ -144,7 +145,7 @@ func (n *Node) Ack(ctx context.Context, c uint64, m protocol.Ack) error {
 
 // compile checks a subscription and what its client may see. It runs in the
 // connection's goroutine, so that a costly condition delays nobody else.
-func (n *Node) compile(s protocol.Subscription, grant clientapi.Grant) (*api.Subscription, *subscribe.Subscription, *protocol.Problem) {
+func (n *Node) compile(c uint64, s protocol.Subscription, grant clientapi.Grant) (*api.Subscription, *subscribe.Subscription, *protocol.Problem) {
 	if p := permitted(s, grant); p != nil {
 		return nil, nil, p
 	}
@@ -158,6 +159,7 @@ func (n *Node) compile(s protocol.Subscription, grant clientapi.Grant) (*api.Sub
 	if p := grant.MayCompare(program.UsesProximity()); p != nil {
 		return nil, nil, p
 	}
+	program.Unpacked = !n.conns.gainsFromPacking(c)
 	sub := &api.Subscription{Subscription: s, Allowed: grant.Robots, Needs: program.Needs(), Requires: requirements(program), Compares: program.UsesProximity()}
 	sub.Seal()
 	return sub, program, nil

@@ -21,6 +21,8 @@ type conn struct {
 	grant  clientapi.Grant // set by Hello, in the connection's goroutine
 	loads  loads           // of that goroutine too
 
+	isAnonymous bool // set by Hello too
+
 	feed     *hosting.Feed // of that goroutine too; nil until it publishes
 	warnings warnings.Client
 
@@ -66,6 +68,16 @@ func (cs *connections) grant(c uint64) clientapi.Grant {
 		return found.grant
 	}
 	return clientapi.Grant{}
+}
+
+// gainsFromPacking reports whether a connection's matches are stored, or sent to it packed.
+func (cs *connections) gainsFromPacking(c uint64) bool {
+	found := cs.find(api.Conn(c))
+	if found == nil || !found.isAnonymous {
+		return true
+	}
+	out, mayTakePacked := found.out.(clientapi.PackedOutbox)
+	return mayTakePacked && out.TakesPacked()
 }
 
 func (cs *connections) remote(c api.ClientInfo) string {

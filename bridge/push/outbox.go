@@ -107,6 +107,9 @@ func (o *outbox) NotifySoon(n protocol.Notify, decoded time.Time) {
 	o.server.burst.add(o, item{notify: n, decoded: decoded})
 }
 
+// TakesPacked implements clientapi.PackedOutbox.
+func (o *outbox) TakesPacked() bool { return o.session.ws.Subprotocol() == protocol.SubprotocolPacked }
+
 // Flush implements clientapi.Outbox.
 func (o *outbox) Flush() { o.server.burst.flush(o.server.metrics) }
 
