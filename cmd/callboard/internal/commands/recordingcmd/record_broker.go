@@ -43,7 +43,7 @@ func recordBroker(ctx context.Context, env *cmdutil.Env, c *cli.Context, r *reco
 	if err != nil {
 		return err
 	}
-	if r.World, err = brokerfeed.Files(ctx, client, config, given, r.Logger); err != nil {
+	if r.World, err = brokerfeed.Files(ctx, client, config, cmdutil.TextsOf(c, "robot"), given, r.Logger); err != nil {
 		client.Close()
 		return err
 	}

@@ -18,6 +18,7 @@ import (
 	callboard "callboard/clients/go"
 	"callboard/cmd/callboard/internal/brokerapi"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
+	"callboard/subscribe"
 )
 
 const (
@@ -26,12 +27,12 @@ const (
 	noticeAfter   = 2 * time.Second  // of waiting for floor plans
 )
 
-// Files returns what to store with a recording of a broker: its scenario, and its floor
-// plans, or only their parameters if a world is given.
+// Files returns what to store with a recording of a broker: its scenario, and the floor plans of the
+// robots that some patterns select, or only their parameters if a world is given.
 // The broker's zones override those of the given world.
 // The result is nil if there is nothing to store.
-func Files(ctx context.Context, client *callboard.Client, config callboard.Config, given *recording.World, log *slog.Logger) (*recording.World, error) {
-	files, err := brokerPlans(ctx, client, config, log)
+func Files(ctx context.Context, client *callboard.Client, config callboard.Config, patterns []string, given *recording.World, log *slog.Logger) (*recording.World, error) {
+	files, err := brokerPlans(ctx, client, config, patterns, log)
 	if given != nil {
 		var parameters recording.Parameters
 		if err == nil {
@@ -79,9 +80,9 @@ func brokerScenario(ctx context.Context, c callboard.Config, world *recording.Wo
 	return s.Text()
 }
 
-// brokerPlans returns the floor plans that a broker has of its robots' worlds, to be
+// brokerPlans returns the floor plans that a broker has of the selected robots' worlds, to be
 // kept with what is recorded; nil: there are none.
-func brokerPlans(ctx context.Context, client *callboard.Client, config callboard.Config, log *slog.Logger) (*recording.World, error) {
+func brokerPlans(ctx context.Context, client *callboard.Client, config callboard.Config, patterns []string, log *slog.Logger) (*recording.World, error) {
 	notice := time.AfterFunc(noticeAfter, func() {
 		log.Warn("the recording has not started yet; waiting for the broker's floor plans")
 	})
@@ -90,19 +91,12 @@ func brokerPlans(ctx context.Context, client *callboard.Client, config callboard
 	if err != nil {
 		return nil, fmt.Errorf("asking for the robots: %w", err)
 	}
-	var robots []struct{ World string }
+	var robots []placedRobot
 	if err := json.Unmarshal(answer, &robots); err != nil {
 		return nil, fmt.Errorf("the list of robots: %w", err)
 	}
-	var worlds []string
-	for _, r := range robots {
-		if r.World != "" {
-			worlds = append(worlds, r.World)
-		}
-	}
-	slices.Sort(worlds)
 	var kept recording.World
-	for _, world := range slices.Compact(worlds) {
+	for _, world := range selectedWorlds(robots, patterns) {
 		plan, err := get(ctx, config, "worlds/", world)
 		switch {
 		case err != nil:
@@ -115,6 +109,24 @@ func brokerPlans(ctx context.Context, client *callboard.Client, config callboard
 		return nil, nil
 	}
 	return &kept, nil
+}
+
+type placedRobot struct{ Robot, World string }
+
+// selectedWorlds returns the worlds of the selected robots, sorted. Other plans would delay the start
+// on a slow link. If a pattern selects no robot yet, that robot may appear in any world.
+func selectedWorlds(robots []placedRobot, patterns []string) (worlds []string) {
+	selectsNone := func(pattern string) bool {
+		return !slices.ContainsFunc(robots, func(r placedRobot) bool { return subscribe.MatchesAny([]string{pattern}, r.Robot) })
+	}
+	needsAll := slices.ContainsFunc(patterns, selectsNone)
+	for _, r := range robots {
+		if r.World != "" && (needsAll || subscribe.MatchesAny(patterns, r.Robot)) {
+			worlds = append(worlds, r.World)
+		}
+	}
+	slices.Sort(worlds)
+	return slices.Compact(worlds)
 }
 
 // get returns /api/ROUTE+NAME of the first broker that answers, or nil if it has none.

@@ -38,11 +38,34 @@ func TestRecorderSaysThatItAwaitsFloorPlans(t *testing.T) {
 				return nil, errors.New("the link is slow")
 			}
 			log := r.NewLog("recorder")
-			_, err := Files(t.Context(), client, config, nil, log.Logger())
+			_, err := Files(t.Context(), client, config, nil, nil, log.Logger())
 			r.Must(err)
 			time.Sleep(time.Minute)
 			if got := strings.Count(log.String(), "has not started yet"); got != want {
 				t.Errorf("%d notices after a wait of %v, want %d", got, delay, want)
+			}
+		})
+	}
+}
+
+func TestRecorderAsksOnlyForTheSelectedFloorPlans(t *testing.T) {
+	for patterns, want := range map[string]string{"": "abc", "a-* c-r0": "ac", "a-* later": "abc"} {
+		rig.Simulate(t, func(t *testing.T) {
+			r := rig.Of(t)
+			client := brokerOfWorlds(r, "a", "b", "c")
+			config := callboard.Config{Brokers: []string{"ws://127.0.0.1:1/ws"}}
+			config.Dial = func(context.Context, string, string) (net.Conn, error) { return nil, errors.New("the link is down") }
+			log := r.NewLog("recorder")
+			_, err := Files(t.Context(), client, config, strings.Fields(patterns), nil, log.Logger())
+			r.Must(err)
+			asked := ""
+			for _, world := range []string{"a", "b", "c"} {
+				if strings.Contains(log.String(), "world="+world) { // each request fails with a warning
+					asked += world
+				}
+			}
+			if asked != want {
+				t.Errorf("the patterns %q asked for the worlds %q, want %q", patterns, asked, want)
 			}
 		})
 	}
