@@ -89,6 +89,9 @@ func (c *Client) attach(ctx context.Context, conn *connection, a *attempt, welco
 // isReplacement reports whether a connection has ended in favour of another. In a move, the
 // broker can say so before the welcome on the next connection arrives.
 func isReplacement(err error) bool {
+	if errors.Is(err, ErrTakenOver) { // by another program
+		return false
+	}
 	var refusal *Error
 	return errors.Is(err, errReplaced) || errors.As(err, &refusal) && refusal.Code == protocol.Conflict
 }
