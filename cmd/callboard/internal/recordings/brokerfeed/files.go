@@ -114,14 +114,15 @@ func brokerPlans(ctx context.Context, client *callboard.Client, config callboard
 type placedRobot struct{ Robot, World string }
 
 // selectedWorlds returns the worlds of the selected robots, sorted. Other plans would delay the start
-// on a slow link. If a pattern selects no robot yet, that robot may appear in any world.
+// on a slow link. If a pattern selects no robot with a known world, any world may be needed.
 func selectedWorlds(robots []placedRobot, patterns []string) (worlds []string) {
+	robots = slices.DeleteFunc(robots, func(r placedRobot) bool { return r.World == "" })
 	selectsNone := func(pattern string) bool {
 		return !slices.ContainsFunc(robots, func(r placedRobot) bool { return subscribe.MatchesAny([]string{pattern}, r.Robot) })
 	}
 	needsAll := slices.ContainsFunc(patterns, selectsNone)
 	for _, r := range robots {
-		if r.World != "" && (needsAll || subscribe.MatchesAny(patterns, r.Robot)) {
+		if needsAll || subscribe.MatchesAny(patterns, r.Robot) {
 			worlds = append(worlds, r.World)
 		}
 	}

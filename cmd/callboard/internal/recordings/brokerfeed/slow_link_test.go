@@ -71,6 +71,13 @@ func TestRecorderAsksOnlyForTheSelectedFloorPlans(t *testing.T) {
 	}
 }
 
+func TestARobotWithoutAWorldMayNeedAnyFloorPlan(t *testing.T) {
+	robots := []placedRobot{{Robot: "r0", World: "cave"}, {Robot: "r1"}}
+	if got := selectedWorlds(robots, []string{"r1"}); !slices.Equal(got, []string{"cave"}) {
+		t.Errorf("the worlds are %v, want cave", got)
+	}
+}
+
 func TestOneListServesRobotsThatCameUpTogether(t *testing.T) {
 	rig.Simulate(t, func(t *testing.T) {
 		r := rig.Of(t)
