@@ -436,6 +436,17 @@ func TestGapIsNoData(t *testing.T) {
 	expectStates(t, question{condition: "min_over(laser.min < 1 ? 1 : 0, 2) == 1"}, readings, 8000, change{8000, isBlind}, change{10_000, isHeld})
 }
 
+func TestGapInAFleetNumberLiftsNoLimit(t *testing.T) {
+	readings := joined(
+		steady("r0", base, 1000, 13_000, step, driving),
+		steady("r0", laser, 1000, 4000, step, scan(5)),
+		steady("r0", laser, 8000, 13_000, step, scan(0.5)),
+	)
+	for _, number := range []string{"max_over(laser.min, 2)", "fleet_min(max_over(laser.min, 2))", `other("r0", max_over(laser.min, 2))`} {
+		expectStates(t, question{condition: number + " > 1"}, readings, 7000, change{7000, isBlind}, change{10_000, isClear})
+	}
+}
+
 func TestElapsedIsUnknownAfterAGap(t *testing.T) {
 	readings := joined(
 		steady("r0", laser, 1000, 2000, step, scan(0.5)),
