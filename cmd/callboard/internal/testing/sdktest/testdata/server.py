@@ -109,7 +109,7 @@ def main() -> None:
     for line in sys.stdin:
         request = json.loads(line)
         with bridge.lock:
-            bridge.obey(request["op"], request["topic"], base64.b64decode(request.get("data", "")))
+            bridge.obey(request["op"], request.get("topic", ""), base64.b64decode(request.get("data", "")))
     bridge.server.stop()
 
 
