@@ -23,11 +23,9 @@ const (
 func losePress(r *eventRobot) {
 	r.Helper()
 	r.bridge.setWeakLink(true)
-	r.bridge.burst(func() {
-		r.flood(900)
-		r.bridge.Publish("/stop", cdrBytes(1))
-		r.flood(2000)
-	})
+	r.flood(900)
+	r.bridge.publishToBeDropped("/stop", cdrBytes(1))
+	r.flood(2000)
 	r.insistFor(time.Second)
 	r.stops(ruleIsBlind)
 	r.bridge.setWeakLink(false)

@@ -20,8 +20,7 @@ const linkBuffer = 4096 // bytes
 type Link struct {
 	URL string
 
-	rate    atomic.Int64 // bytes/s; 0: unlimited
-	stalled sync.RWMutex // locked during Stall
+	rate atomic.Int64 // bytes/s; 0: unlimited
 
 	mu          sync.Mutex
 	connections []net.Conn
@@ -51,13 +50,6 @@ func NewLink(t testing.TB, to *Server) *Link {
 
 // SetRate limits each connection to a number of bytes per second. 0 removes the limit.
 func (l *Link) SetRate(bytesPerSecond int) { l.rate.Store(int64(bytesPerSecond)) }
-
-// Stall calls during, and relays nothing from the server until it returns.
-func (l *Link) Stall(during func()) {
-	l.stalled.Lock()
-	defer l.stalled.Unlock()
-	during()
-}
 
 // Disconnect closes the present connections.
 func (l *Link) Disconnect() {
@@ -117,10 +109,7 @@ func (l *Link) copyAtRate(to io.Writer, from io.Reader) {
 			due = due.Add(time.Duration(n) * time.Second / time.Duration(rate))
 			<-time.After(time.Until(due))
 		}
-		l.stalled.RLock()
-		_, err = to.Write(buffer[:n])
-		l.stalled.RUnlock()
-		if err != nil {
+		if _, err := to.Write(buffer[:n]); err != nil {
 			return
 		}
 	}

@@ -29,7 +29,6 @@ type Server struct {
 	Address string // host:port
 
 	t        testing.TB
-	flushed  chan struct{} // closed when the process has ended
 	mu       sync.Mutex
 	requests *json.Encoder // nil: the process has failed
 }
@@ -56,7 +55,7 @@ func New(t testing.TB, config Config) *Server {
 	must(t, err)
 	must(t, process.Start())
 
-	s := &Server{t: t, flushed: make(chan struct{}, 1), requests: json.NewEncoder(stdin)}
+	s := &Server{t: t, requests: json.NewEncoder(stdin)}
 	var reading sync.WaitGroup
 	t.Cleanup(func() {
 		reading.Wait()
@@ -73,15 +72,12 @@ func New(t testing.TB, config Config) *Server {
 }
 
 func (s *Server) readReports(reports *json.Decoder, published func(topic string, data []byte)) {
-	defer close(s.flushed)
 	for {
 		var report line
 		if reports.Decode(&report) != nil {
 			return // the process has ended, which the next request reports
 		}
-		if report.Op == "flush" {
-			s.flushed <- struct{}{}
-		} else if published != nil {
+		if published != nil {
 			published(report.Topic, report.Data)
 		}
 	}
@@ -90,12 +86,6 @@ func (s *Server) readReports(reports *json.Decoder, published func(topic string,
 // Publish sends a message to the topic's subscribers.
 func (s *Server) Publish(topic string, data []byte) {
 	s.request(line{Op: "publish", Topic: topic, Data: data})
-}
-
-// Flush returns once the server has queued all messages that were published before.
-func (s *Server) Flush() {
-	s.request(line{Op: "flush"})
-	<-s.flushed
 }
 
 // SetLatched sets the message that follows each new subscription of a topic. nil sets none.

@@ -68,8 +68,6 @@ class Bridge(ServerListener):
             self.channels[topic].log(data)
         elif op == "latch":
             self.latched[topic] = data
-        elif op == "flush":
-            report(op="flush")
         elif op == "exit":
             self.exited.add(topic)
             self.publish_graph()
@@ -109,7 +107,7 @@ def main() -> None:
     for line in sys.stdin:
         request = json.loads(line)
         with bridge.lock:
-            bridge.obey(request["op"], request.get("topic", ""), base64.b64decode(request.get("data", "")))
+            bridge.obey(request["op"], request["topic"], base64.b64decode(request.get("data", "")))
     bridge.server.stop()
 
 
