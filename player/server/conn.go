@@ -29,7 +29,6 @@ type conn struct {
 	log     *slog.Logger
 	subs    map[uint32]*subscription // of the reading goroutine
 	body    []byte                   // of the reading goroutine, used again
-	busy    bool                     // of the reading goroutine: it has a device open, and does not give way
 	command Call                     // of the reading goroutine: the one that a Relay is handed, used again
 	checked map[*iface.Message]any   // of the reading goroutine: where bodies for a Relay are decoded to be checked
 

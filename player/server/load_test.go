@@ -187,6 +187,29 @@ func TestSilentClientsGiveWay(t *testing.T) {
 	})
 }
 
+func TestAClientThatOpensADeviceDoesNotGiveWay(t *testing.T) {
+	limit := connlimit.New(connlimit.Limits{Connections: 1, Reserve: 1})
+	inBubble(t, func(cfg *server.Config) { cfg.Limit = limit }, func(t *testing.T, r *rig) {
+		r.client().open(position)
+		ready := make(chan struct{})
+		r.driver.onOpen = func(player.Addr) error {
+			<-ready
+			return nil
+		}
+		opener := r.client()
+		var opening sync.WaitGroup
+		opening.Go(func() { opener.open(laser) })
+		synctest.Wait()
+		r.raw()
+		synctest.Wait()
+		close(ready)
+		opening.Wait()
+		if s := limit.Stats(); s.GaveWay != 0 || s.Refused != 1 {
+			t.Errorf("counted %+v, expected that the newest client was refused", s)
+		}
+	})
+}
+
 // shaky is a listener that fails a few times before each connection.
 type shaky struct {
 	net.Listener

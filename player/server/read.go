@@ -57,14 +57,17 @@ func (c *conn) dispatch(h player.Header, r *bufio.Reader) error {
 // gives way to new ones only if it has no device open, and after those that
 // have been silent for longer.
 func (c *conn) heard() {
-	busy := len(c.subs) > 0
-	switch {
-	case !busy:
+	if c.nc != nil && len(c.subs) == 0 {
 		c.nc.Silent()
-	case !c.busy:
+	}
+}
+
+// markBusy comes before a device is opened, so that a client which has seen the
+// acknowledgement does not give way. A Session has no connection.
+func (c *conn) markBusy() {
+	if c.nc != nil {
 		c.nc.Busy()
 	}
-	c.busy = busy
 }
 
 // refuse skips the rest of a message that is not served and answers it if it

@@ -156,6 +156,7 @@ func (c *conn) dev(h player.Header, req iface.DeviceReq) {
 	answer := &iface.DeviceReq{Addr: dev.addr, Access: req.Access, DriverName: iface.CString(dev.driverName())}
 	switch req.Access {
 	case player.AccessOpen:
+		c.markBusy()
 		if err := c.open(dev, h, answer, req.DriverName == iface.WantAnnotations); err != nil {
 			c.log.Debug("driver refuses a device", slog.String("device", dev.addr.String()), slog.Any("error", err))
 			answer.Access = player.AccessError
@@ -165,6 +166,7 @@ func (c *conn) dev(h player.Header, req iface.DeviceReq) {
 		if !c.close(dev) {
 			answer.Access = player.AccessError
 		}
+		c.heard() // A client that sees the acknowledgement can give way at once.
 		c.reply(h, player.Ack, answer)
 	default:
 		answer.Access = player.AccessError
