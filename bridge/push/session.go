@@ -67,7 +67,7 @@ type session struct {
 	taken      int64            // what the client had taken when nothing else was heard of it in time
 	doubted    bool             // that is known: it was not heard of since
 	goodbye    bool             // the client has said that it does not come back
-	isOrderly  bool             // the client has sent a close frame, perhaps in answer to ours, and has not given up
+	isOrderly  bool             // the client has sent a normal close frame, and has not given up
 	lastLarge  uint8            // its last large message had less than 2 to the power of so many bytes
 	owed       owed
 	liveness   liveness
@@ -102,8 +102,9 @@ func (s *session) serve(ctx context.Context, dialect clientapi.Dialect) {
 		}
 		return s.afterControl()
 	})
-	s.ws.SetCloseHandler(func(_ int, reason string) error {
-		s.isOrderly = reason != protocol.GivenUp
+	s.ws.SetCloseHandler(func(status int, reason string) error {
+		isNormal := status == websocket.CloseNormalClosure || status == websocket.CloseNoStatusReceived
+		s.isOrderly = isNormal && reason != protocol.GivenUp
 		return nil
 	})
 	s.raw.late, s.raw.renew = s.late, s.renew

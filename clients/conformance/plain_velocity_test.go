@@ -48,7 +48,10 @@ func testPlainVelocity(t *testing.T, l library) {
 	awaitDisconnection()
 	start("is-killed", 0.4).driver.kill()
 	r.Until("the robot stands", robot.IsStopped)
-	if got, want := robot.Speeds(), []float64{0.1, 0.2, 0.3, 0.4, 0}; !slices.Equal(got, want) {
+	start("is-replaced", 0.5)
+	l.start(t, object{"brokers": []any{brokers[0].WebSocketURL()}, "client": "is-replaced", "backoff": []any{0.02, 0.2}})
+	r.Until("the robot stands", robot.IsStopped)
+	if got, want := robot.Speeds(), []float64{0.1, 0.2, 0.3, 0.4, 0, 0.5, 0}; !slices.Equal(got, want) {
 		t.Errorf("the robot has had the speeds %v; expected %v", got, want)
 	}
 }

@@ -254,6 +254,10 @@ func (n *connection) retire() {
 
 // drain lets the closing handshake complete, in place of a reader that has returned.
 func (n *connection) drain() {
+	n.socket.SetCloseHandler(func(int, string) error { // an echo of the broker's status would end plain velocities
+		normal := websocket.FormatCloseMessage(websocket.CloseNormalClosure, "")
+		return n.socket.WriteControl(websocket.CloseMessage, normal, time.Now().Add(time.Second))
+	})
 	n.retire()
 	for {
 		if _, _, err := n.socket.NextReader(); err != nil {

@@ -44,6 +44,7 @@ export class Connection {
   over = null; // why it has ended
   #socket;
   #encode;
+  #giveUp = () => this.end(unavailable("the browser has suspended the page"));
 
   /** @param {{url: string, address: string, cbor: boolean, WebSocket: function, opened: function, ended: function}} config */
   constructor({ url, address, cbor, WebSocket, opened, ended }) {
@@ -55,6 +56,8 @@ export class Connection {
     const socket = openWebSocket(WebSocket, address, offered);
     socket.binaryType = "arraybuffer";
     this.#socket = socket;
+    // Chromium answers pings for a page that the user has left, so its robots would drive on.
+    globalThis.document?.addEventListener("freeze", this.#giveUp);
     let inTLSHandshake = url.startsWith("wss:");
     socket.onopen = () => {
       inTLSHandshake = false;
@@ -96,6 +99,7 @@ export class Connection {
   close(error = unavailable("the client closed the connection"), reason = "") {
     if (this.over) return;
     this.over = error;
+    globalThis.document?.removeEventListener("freeze", this.#giveUp);
     this.#socket.onopen = this.#socket.onmessage = this.#socket.onclose = null;
     this.#socket.onerror = () => {};
     if (this.#socket.readyState === 1) this.#socket.close(normal, reason);

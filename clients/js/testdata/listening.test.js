@@ -14,7 +14,10 @@ async function attach(t, config = {}) {
     protocol = "callboard.v1";
     constructor() { socket = this; }
     send(text) { sent.push(JSON.parse(text)); }
-    close() { this.readyState = 3; }
+    close(status, reason) {
+      this.readyState = 3;
+      this.reason = reason;
+    }
   }
   const client = new Client({ brokers: ["b"], client: "me", WebSocket: Socket, ackCount: 1, ...config });
   t.after(() => client.close());
@@ -25,6 +28,7 @@ async function attach(t, config = {}) {
   let seq = config.resume?.num.s1 ?? 0;
   const broker = {
     say: (message) => socket.onmessage({ data: JSON.stringify(message) }),
+    closeReason: () => socket.reason,
     acked: () => sent.findLast((m) => m.op === "ack")?.num ?? 0,
     notify(count, ids = ["near"]) {
       for (let n = 0; n < count; n++) {
@@ -231,4 +235,12 @@ test("an event does not look at every subscription", async (t) => {
   broker.notify(1, ["s0"]);
   await settle();
   assert.ok(looks > 0 && looks < 10, `${looks} looks at the handlers`);
+});
+
+test("a suspended page gives up its connection", { timeout: 30_000 }, async (t) => {
+  globalThis.document = new EventTarget();
+  t.after(() => delete globalThis.document);
+  const { broker } = await attach(t);
+  globalThis.document.dispatchEvent(new Event("freeze"));
+  assert.equal(broker.closeReason(), "lost");
 });

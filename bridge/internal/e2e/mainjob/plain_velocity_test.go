@@ -126,9 +126,18 @@ func TestPlainVelocityEndsWithItsConnection(t *testing.T) {
 
 // A library that hears no heartbeats closes its connection, and that close frame may still arrive.
 func TestPlainVelocityEndsWhenItsClientGivesUp(t *testing.T) {
-	speedsByReason := map[string][]float64{protocol.GivenUp: {0.5, 0}, "": {0.5}}
-	for reason, speeds := range speedsByReason {
-		atEitherBroker(t, "reason="+reason, func(s *driveSite) {
+	for name, c := range map[string]struct {
+		status int
+		reason string
+		speeds []float64
+	}{
+		"given up":         {websocket.CloseNormalClosure, protocol.GivenUp, []float64{0.5, 0}},
+		"tab is closed":    {websocket.CloseGoingAway, "", []float64{0.5, 0}},
+		"client has a bug": {websocket.CloseInternalServerErr, "", []float64{0.5, 0}},
+		"normal":           {websocket.CloseNormalClosure, "", []float64{0.5}},
+		"no status":        {websocket.CloseNoStatusReceived, "", []float64{0.5}},
+	} {
+		atEitherBroker(t, name, func(s *driveSite) {
 			dialer := websocket.Dialer{
 				Subprotocols:   []string{protocol.Subprotocol},
 				NetDialContext: func(ctx context.Context, _, address string) (net.Conn, error) { return s.host.Dial(ctx, address) },
@@ -139,9 +148,9 @@ func TestPlainVelocityEndsWhenItsClientGivesUp(t *testing.T) {
 			s.Must(socket.WriteMessage(websocket.TextMessage, []byte(`{"op":"hello"}`)))
 			s.Must(socket.WriteMessage(websocket.TextMessage, []byte(`{"op":"command","id":"c","robot":"r0","name":"velocity","args":[0.5]}`)))
 			s.Until("the robot drives", func() bool { return s.robot.Speed() == 0.5 })
-			s.Must(socket.WriteMessage(websocket.CloseMessage, websocket.FormatCloseMessage(websocket.CloseNormalClosure, reason)))
-			s.wantSpeedsAfter(100*time.Millisecond, speeds...)
-			s.wantSpeedsAfter(time.Minute, speeds...)
+			s.Must(socket.WriteMessage(websocket.CloseMessage, websocket.FormatCloseMessage(c.status, c.reason)))
+			s.wantSpeedsAfter(100*time.Millisecond, c.speeds...)
+			s.wantSpeedsAfter(time.Minute, c.speeds...)
 		})
 	}
 }
