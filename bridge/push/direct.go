@@ -12,6 +12,9 @@ import (
 // maxHolds bounds a session's pending holds of single robots.
 const maxHolds = 4096
 
+// maxPatterns bounds a session's pending commands of one name for patterns. Each asks every broker.
+const maxPatterns = 1024
+
 // isDirect reports whether a command bypasses the lanes. In a lane, a hold would wait for
 // stuck commands, and a pattern would make every robot wait for the slowest.
 func isDirect(m protocol.Command) bool { return m.Name == protocol.CommandHold || m.HasPattern() }

@@ -94,3 +94,21 @@ func TestPatternVelocityCountsAsPending(t *testing.T) {
 	c.send(`{"op":"command","id":"halts","robot":"t*","name":"velocity","args":[0]}`)
 	c.expect(`{"op":"reply","id":"halts","ok":true}`)
 }
+
+func TestManyPatternsStopAtOnce(t *testing.T) {
+	s := start(t, Config{})
+	finish := make(chan struct{})
+	defer close(finish)
+	s.broker.command = func(_ context.Context, m protocol.Command) (any, error) {
+		if m.ID == "waits" {
+			<-finish
+		}
+		return nil, nil
+	}
+	c := s.greeted(t)
+	for i := range 2 * maxPending {
+		c.send(fmt.Sprintf(`{"op":"command","id":"waits","robot":"cell%d-*","name":"stop"}`, i))
+	}
+	c.send(`{"op":"command","id":"last","robot":"last-*","name":"stop"}`)
+	c.expect(`{"op":"reply","id":"last","ok":true}`)
+}

@@ -116,7 +116,7 @@ func (u *unanswered) add(m protocol.Command, motion expiry.Motion, number uint64
 	kind := directKindOf(m)
 	limit := maxHolds
 	if kind.pattern {
-		limit = maxPending
+		limit = maxPatterns
 	}
 	if u.counts[kind] == limit {
 		return &protocol.Problem{Code: protocol.Overloaded, Message: fmt.Sprintf("%d %s commands of this client are already pending; expected fewer at a time", limit, m.Name)}

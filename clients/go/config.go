@@ -93,7 +93,7 @@ type Config struct {
 	AckBytes int
 	AckDelay time.Duration
 	// QueueCount and QueueBytes bound what has come but has not been handled
-	// yet. The broker's window keeps it far below; beyond it the connection is
+	// yet. The broker's window usually keeps it below; beyond it the connection is
 	// dropped and resumed when half is handled. Default 65,536 and 64 MiB.
 	QueueCount int
 	QueueBytes int
