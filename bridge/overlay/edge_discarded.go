@@ -15,12 +15,15 @@ const predecessorWait = 8
 type predecessor struct {
 	edge       api.BrokerID // that has yet to say whether notifications were waiting
 	isRemote   bool         // if there was one, it was at another edge
-	isLost     bool         // they were, or may have been
+	isLost     bool         // they were, or may have been, and the client may not know it yet
 	isReported bool
 }
 
 // mayHaveWaiting reports whether ending a session could lose notifications.
 func (b *edge) mayHaveWaiting(s *session) bool {
+	if s.predecessor.isLost {
+		return true
+	}
 	if len(s.subs) == 0 {
 		return false
 	}
@@ -66,6 +69,9 @@ func (b *edge) settlePredecessor(s *session, isLost bool) {
 	s.predecessor.isLost = s.predecessor.isLost || isLost
 	b.reportDiscarded(s)
 }
+
+// confirmReport takes a sign that the client has had its welcome, and so the report that follows it.
+func (p *predecessor) confirmReport() { p.isLost = p.isLost && !p.isReported }
 
 // reportDiscarded reports a loss once, as soon as the client is connected.
 func (b *edge) reportDiscarded(s *session) {

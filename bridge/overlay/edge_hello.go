@@ -252,6 +252,7 @@ func (b *edge) attach(h *api.Hello, birth api.Session, newest uint64) (*session,
 		}
 		stayed = stayed && s.elsewhere == 0 || !b.networked
 		s.epoch = epoch
+		s.predecessor.confirmReport()
 	}
 	if !s.looksUp() { // robots that have appeared meanwhile were not tested
 		s.lookAgain()

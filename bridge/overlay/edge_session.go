@@ -101,6 +101,7 @@ func checkID(what, id string) string {
 func (b *edge) attached(c api.Conn, id string) *session {
 	if conn := b.conns[c]; conn != nil {
 		conn.heard = b.now
+		conn.session.predecessor.confirmReport()
 		return conn.session
 	}
 	b.fail(c, id, protocol.BadMessage, "hello must come first")
