@@ -120,6 +120,12 @@ func (r *robot) beginReset(ctx context.Context, senderID string) (*reset.Robot, 
 	r.resetWatch.Store(watch)
 	r.pilot.SetResetter(senderID)
 	s := r.session
+	var grippers []player.Addr
+	for _, d := range (piloted{r}).Devices() {
+		if d.Interf == player.InterfaceGripper {
+			grippers = append(grippers, d.Addr)
+		}
+	}
 	return &reset.Robot{
 		Name:       r.name,
 		Start:      *start,
@@ -128,6 +134,8 @@ func (r *robot) beginReset(ctx context.Context, senderID string) (*reset.Robot, 
 		Readings:   &watch.readings,
 		Do:         r.do,
 		Sync:       s.client.Sync,
+		Grippers:   grippers,
+		Forward:    r.pilot.Forward,
 	}, nil
 }
 

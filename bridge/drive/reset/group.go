@@ -55,6 +55,7 @@ func (g *Group) Stop(ctx context.Context, stop func(ctx context.Context, robot s
 // stand on another's start. It returns the simulated time in s of the last placement.
 func (g *Group) Place(ctx context.Context, models Models) (placedAt float64, warnings []string) {
 	g.isPlaced = true
+	stopOpening := g.openGrippers(ctx)
 	var placing sync.WaitGroup
 	if models != NoModels {
 		own, byServer := g.simulations()
@@ -67,6 +68,7 @@ func (g *Group) Place(ctx context.Context, models Models) (placedAt float64, war
 		return r.place(ctx)
 	})
 	placing.Wait()
+	stopOpening()
 	g.each(func(r *Robot) error { return r.confirm(ctx) })
 	for _, r := range g.robots {
 		placedAt = max(placedAt, r.placedAt)

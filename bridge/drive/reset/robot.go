@@ -37,6 +37,10 @@ type Robot struct {
 	Do func(context.Context, protocol.Command) (any, error)
 	// Sync returns once the readings that the simulator has sent have arrived.
 	Sync func(context.Context) error
+	// Grippers are the robot's gripper devices.
+	Grippers []player.Addr
+	// Forward passes a Player message to the robot's motion owner, as Pilot.Forward does.
+	Forward func(ctx context.Context, h player.Header, body []byte, answer func(player.Header, []byte, error)) error
 
 	sender   sender.Sender
 	stepping *longlock.Mutex  // nil unless the simulation is paused; shared by the world's robots

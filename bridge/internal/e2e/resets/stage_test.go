@@ -20,7 +20,8 @@ import (
 // stage imitates real Stage, with a robot r0 on a line, a wall at 1 m and a crate. As there, a
 // stall lasts until the next move, and the odometry of a stalled robot runs on.
 type stage struct {
-	publisher server.Publisher
+	publisher  server.Publisher
+	hasGripper bool
 
 	mu       sync.Mutex
 	steps    int
@@ -29,6 +30,8 @@ type stage struct {
 	speed    float64
 	drift    float64 // m/s at which a plug-in drives it
 	isStall  bool
+	grips    bool // the crate, which then ignores placements
+	opens    bool // the gripper, at the next step
 	isMute   bool
 	isFrozen bool // it repeats its last reading
 	sent     iface.Position2DData
@@ -40,7 +43,11 @@ type stage struct {
 const stageStart = -1.0
 
 func (s *stage) Devices() []server.DeviceInfo {
-	return []server.DeviceInfo{{Interf: player.InterfacePosition2D, Driver: "stage"}, {Interf: player.InterfaceSimulation, Driver: "stage"}}
+	devices := []server.DeviceInfo{{Interf: player.InterfacePosition2D, Driver: "stage"}, {Interf: player.InterfaceSimulation, Driver: "stage"}}
+	if s.hasGripper {
+		devices = append(devices, server.DeviceInfo{Interf: player.InterfaceGripper, Driver: "stage"})
+	}
+	return devices
 }
 func (s *stage) Attach(p server.Publisher) { s.publisher = p }
 func (s *stage) Open(player.Addr) error    { return nil }
@@ -55,6 +62,10 @@ func (s *stage) do(f func()) {
 func (s *stage) Handle(c *server.Call) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if c.Header.Interf == player.InterfaceGripper && c.Header.Type == player.Command {
+		s.opens = c.Header.Subtype == iface.CmdGripperOpen
+		return
+	}
 	switch m := c.Payload.(type) {
 	case *iface.Position2DCmdVel:
 		s.speed = m.Vel.Px
@@ -62,7 +73,9 @@ func (s *stage) Handle(c *server.Call) {
 		s.odometry = m.Pose.Px
 		c.Ack(nil)
 	case *iface.SimulationPose2DReq:
-		s.x[iface.GoString(m.Name)] = m.Pose.Px
+		if name := iface.GoString(m.Name); name != "crate" || !s.grips {
+			s.x[name] = m.Pose.Px
+		}
 		c.Ack(nil)
 	case *iface.SimulationPose3DReq:
 		m.Pose.Px = s.x[iface.GoString(m.Name)]
@@ -82,6 +95,8 @@ func (s *stage) Run(ctx context.Context) error {
 
 func (s *stage) step() {
 	s.steps++
+	s.grips = s.hasGripper && s.x["crate"] == 7 && !s.opens // as with autosnatch
+	s.opens = false
 	speed := s.speed + s.drift
 	s.odometry += speed / 10
 	if speed != 0 {
@@ -117,8 +132,12 @@ func (s *stage) expect(t *testing.T, x float64, isStall bool) {
 
 // crashInStage returns a Stage whose robot is stalled and whose crate has moved, and a client of its broker.
 func crashInStage(t *testing.T, more string) (*stage, *program) {
+	return crash(t, &stage{}, more)
+}
+
+func crash(t *testing.T, s *stage, more string) (*stage, *program) {
 	r := rig.Of(t)
-	s := &stage{x: map[string]float64{"r0": stageStart, "crate": 7}}
+	s.x = map[string]float64{"r0": stageStart, "crate": 7}
 	c, problems := config.Load(r.Configure("b", r.Player(s).Table("r0")+more), func(*config.Config) {})
 	r.Must(problems.Err())
 	pose := player.Transform{X: stageStart}
@@ -259,5 +278,20 @@ func TestShortPushesEndAnOldStall(t *testing.T) {
 		if got := p.drain("position.stall"); len(got) != 1 {
 			t.Errorf("the pushes against the wall gave %d stalls", len(got))
 		}
+	})
+}
+
+func TestGripperReleasesItsLoad(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
+		s, p := crash(t, &stage{hasGripper: true}, "")
+		p.send("r0", "hold")
+		p.reset("r0", "r0 ok; its gripper was not opened")
+		p.send("r0", "release")
+		p.reset("r0", "r0 ok.")
+		s.do(func() {
+			if s.grips || s.x["crate"] != 5 {
+				t.Errorf("the crate is at %v, and gripped is %v", s.x["crate"], s.grips)
+			}
+		})
 	})
 }
