@@ -101,6 +101,7 @@ func knownAnswer(d *device, subtype uint8) (answer any, ok bool) {
 }
 
 // noteMove has a robot's true pose read again after a request that has set it, or its odometry.
+// A placement also ends a stall.
 func (w *World) noteMove(d *device, subtype uint8, body any) {
 	var model string
 	switch request := body.(type) {
@@ -115,7 +116,12 @@ func (w *World) noteMove(d *device, subtype uint8, body any) {
 	}
 	setsOdometry := subtype == iface.ReqPosition2DSetOdom || subtype == iface.ReqPosition2DResetOdom
 	for i, devices := range w.robots {
-		if base := devices[0]; base.model == model || base == d && setsOdometry {
+		base := devices[0]
+		isPlaced := model != "" && base.model == model
+		if isPlaced {
+			base.connection.annotator.Placed(w.names[i])
+		}
+		if isPlaced || base == d && setsOdometry {
 			base.connection.annotator.Moved(w.names[i])
 		}
 	}
