@@ -114,15 +114,15 @@ func brokerPlans(ctx context.Context, client *callboard.Client, config callboard
 type placedRobot struct{ Robot, World string }
 
 // selectedWorlds returns the worlds of the selected robots, sorted. Other plans would delay the start
-// on a slow link. If a pattern selects no robot with a known world, any world may be needed.
+// on a slow link. Any world may be needed if a pattern selects no robot, or one whose world is unknown.
 func selectedWorlds(robots []placedRobot, patterns []string) (worlds []string) {
-	robots = slices.DeleteFunc(robots, func(r placedRobot) bool { return r.World == "" })
+	isUnplaced := func(r placedRobot) bool { return r.World == "" && subscribe.MatchesAny(patterns, r.Robot) }
 	selectsNone := func(pattern string) bool {
 		return !slices.ContainsFunc(robots, func(r placedRobot) bool { return subscribe.MatchesAny([]string{pattern}, r.Robot) })
 	}
-	needsAll := slices.ContainsFunc(patterns, selectsNone)
+	needsAll := slices.ContainsFunc(patterns, selectsNone) || slices.ContainsFunc(robots, isUnplaced)
 	for _, r := range robots {
-		if needsAll || subscribe.MatchesAny(patterns, r.Robot) {
+		if r.World != "" && (needsAll || subscribe.MatchesAny(patterns, r.Robot)) {
 			worlds = append(worlds, r.World)
 		}
 	}

@@ -72,9 +72,11 @@ func TestRecorderAsksOnlyForTheSelectedFloorPlans(t *testing.T) {
 }
 
 func TestARobotWithoutAWorldMayNeedAnyFloorPlan(t *testing.T) {
-	robots := []placedRobot{{Robot: "r0", World: "cave"}, {Robot: "r1"}}
-	if got := selectedWorlds(robots, []string{"r1"}); !slices.Equal(got, []string{"cave"}) {
-		t.Errorf("the worlds are %v, want cave", got)
+	robots := []placedRobot{{Robot: "r0", World: "cave"}, {Robot: "r1"}, {Robot: "x0", World: "hospital"}}
+	for _, pattern := range []string{"r1", "r*"} {
+		if got := selectedWorlds(robots, []string{pattern}); !slices.Equal(got, []string{"cave", "hospital"}) {
+			t.Errorf("%s: the worlds are %v, want all", pattern, got)
+		}
 	}
 }
 

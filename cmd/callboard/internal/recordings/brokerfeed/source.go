@@ -292,6 +292,7 @@ func (b *brokerSource) notification(n *callboard.Notification) error {
 		}
 	}
 	if err != nil {
+		b.tell(r, recording.Record{Kind: recording.Lost, Count: 1})
 		b.warn(i, "skipped a message; further skips for this interface are not logged", "robot", r.name, "err", err)
 	}
 	return nil
