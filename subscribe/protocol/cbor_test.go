@@ -60,7 +60,7 @@ func FuzzGuard(f *testing.F) {
 		var list []json.RawMessage
 		if bytes.HasPrefix(bytes.TrimLeft(text, " \t\r\n"), []byte("[")) && json.Unmarshal(text, &list) == nil {
 			var got []json.RawMessage
-			elements(text, func(v []byte) { got = append(got, v) })
+			Elements(text, func(v []byte) { got = append(got, v) })
 			if diff := cmp.Diff(list, got, cmp.Comparer(bytes.Equal)); diff != "" && len(list)+len(got) > 0 {
 				t.Fatalf("%s: -want +got:\n%s", text, diff)
 			}

@@ -28,7 +28,7 @@ func Guard(text []byte, subscriptions int) *Invalid {
 			return
 		}
 		n := 0
-		elements(value, func([]byte) { n++ })
+		Elements(value, func([]byte) { n++ })
 		if n > subscriptions {
 			problem = &Invalid{Code: Overloaded, Message: fmt.Sprintf("%d subscriptions in one message; expected at most %d", n, subscriptions)}
 		}

@@ -105,7 +105,7 @@ func MayPack(object []byte) bool {
 // parseNumbers returns the elements of a JSON array, or nil unless they are all numbers.
 func parseNumbers(value []byte) (numbers []float64) {
 	hasOthers := false
-	elements(value, func(element []byte) {
+	Elements(value, func(element []byte) {
 		if !hasOthers {
 			f, err := strconv.ParseFloat(string(element), 64)
 			hasOthers = err != nil

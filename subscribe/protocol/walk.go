@@ -8,9 +8,9 @@ import (
 // The functions of this file walk over JSON that Valid has accepted, in
 // place, and so may take its grammar for granted.
 
-// elements calls found for each element of an array, in order. It reports
+// Elements calls found for each element of an array, in order. It reports
 // whether the text is an array.
-func elements(text []byte, found func(value []byte)) bool {
+func Elements(text []byte, found func(value []byte)) bool {
 	i := skipBlanks(text, 0)
 	if i >= len(text) || text[i] != '[' {
 		return false

@@ -280,6 +280,9 @@ func short(value []byte) string {
 			return phrase.Number(number)
 		}
 	}
+	if value[0] == '[' {
+		return shortList(value)
+	}
 	var v any
 	if json.Unmarshal(value, &v) != nil {
 		return string(value)
@@ -289,8 +292,6 @@ func short(value []byte) string {
 		return phrase.Number(v)
 	case string:
 		return shortString(v)
-	case []any:
-		return shortList(v)
 	}
 	var b bytes.Buffer
 	if json.Compact(&b, value) != nil || b.Len() > 200 {
@@ -308,21 +309,18 @@ func shortString(s string) string {
 }
 
 // shortList shows the first values of a list, and how many there are.
-func shortList(list []any) string {
+func shortList(list []byte) string {
 	const maxShown = 5
-	var b strings.Builder
-	b.WriteByte('[')
-	for i, v := range list {
-		if i > 0 {
-			b.WriteByte(' ')
+	var shown []string
+	count := 0
+	protocol.Elements(list, func(element []byte) {
+		count++
+		if count <= maxShown+1 {
+			shown = append(shown, short(element))
 		}
-		if i == maxShown && len(list) > maxShown+1 {
-			fmt.Fprintf(&b, "… %d", len(list))
-			break
-		}
-		text, _ := json.Marshal(v)
-		b.WriteString(short(text))
+	})
+	if count > maxShown+1 {
+		shown[maxShown] = fmt.Sprintf("… %d", count)
 	}
-	b.WriteByte(']')
-	return b.String()
+	return "[" + strings.Join(shown, " ") + "]"
 }
