@@ -44,7 +44,9 @@ type pass struct {
 func (r *Replay) newPass(ctx context.Context) (*pass, error) {
 	r.mu.Lock()
 	seek, lead := r.state.seek, r.state.lead
-	r.state.seek, r.state.rewind, r.state.lead = 0, false, 0
+	r.state.seek = 0
+	r.state.rewind = false
+	r.state.lead = 0
 	r.mu.Unlock()
 	feed, err := newFeed(ctx, r, seek, lead, resumption{})
 	if err != nil {
