@@ -161,7 +161,7 @@ func (f *File) readPartHead() (head partHead) {
 		default:
 			head.isContinued = head.isContinued || rec.Continued
 			head.hasMessage = rec.Kind == Data
-			head.hasLoss = head.hasLoss || rec.Kind == Lost
+			head.hasLoss = head.hasLoss || rec.Kind == Lost && rec.Cause != NoAnswer
 		}
 	}
 	return head

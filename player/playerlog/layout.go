@@ -24,6 +24,15 @@ func key(i player.Interface, t player.Type, subtype uint8) uint32 {
 	return uint32(i)<<16 | uint32(t)<<8 | uint32(subtype)
 }
 
+// alwaysFormatted has the readings that Player's writelog gives values, so that a line without any is damaged.
+var alwaysFormatted = map[uint32]bool{
+	key(player.InterfacePosition2D, player.Data, iface.DataPosition2DState): true,
+	key(player.InterfaceLaser, player.Data, iface.DataLaserScan):            true,
+	key(player.InterfaceRanger, player.Data, iface.DataRangerRange):         true,
+	key(player.InterfaceSonar, player.Data, iface.DataSonarRanges):          true,
+	key(player.InterfaceBumper, player.Data, iface.DataBumperState):         true,
+}
+
 // layouts has every message that a log may hold. It never changes.
 var layouts = map[uint32]layout{
 	key(player.InterfaceLaser, player.Data, iface.DataLaserScan):                of(laserScan),

@@ -141,12 +141,12 @@ func (r *parser) prefix(line *Line) (message bool, err error) {
 func (r *parser) payload(line *Line) {
 	l := &r.text
 	from := l.at
-	if token, _ := l.token(); len(token) == 0 {
+	k := key(line.Header.Interf, line.Header.Type, line.Header.Subtype)
+	if token, _ := l.token(); len(token) == 0 && !alwaysFormatted[k] {
 		l.tolerate(from, "a %s without payload, which Player writes for messages it cannot format", line.Header)
 		return
 	}
 	l.at = from
-	k := key(line.Header.Interf, line.Header.Type, line.Header.Subtype)
 	layout, ok := layouts[k]
 	if !ok {
 		l.tolerate(from, "no log format is known for a %s", line.Header)

@@ -66,8 +66,9 @@ func TestLines(t *testing.T) {
 		{"short", "12.5 0 6665 position2d\n", []string{`x.log:1:23: the line ends; expected a whole number as value 5` + prefixed}},
 		{"CRLF, tabs", "12.5\t0  6665 position2d 0 1 1 1 2 3 4 5 6 1 \r\n",
 			[]string{"1: DATA 1 of position2d:0 at 12.5 &{Pos:{Px:1 Py:2 Pa:3} Vel:{Px:4 Py:5 Pa:6} Stall:1}"}},
-		{"prefix only", p2d + "\n", []string{"1: DATA 1 of position2d:0 at 12.5",
-			"x.log:1:29: warning: a DATA 1 of position2d:0 without payload, which Player writes for messages it cannot format"}},
+		{"prefix only", "12.5 0 0 gripper 0 1 1\n", []string{"1: DATA 1 of gripper:0 at 12.5",
+			"x.log:1:23: warning: a DATA 1 of gripper:0 without payload, which Player writes for messages it cannot format"}},
+		{"no values", p2d + "\n", []string{"x.log:1:30: the line ends; expected a number as value 1, in a DATA 1 of position2d:0"}},
 		{"too few", p2d + "1 2\n", []string{"x.log:1:33: the line ends; expected a number as value 3, in a DATA 1 of position2d:0"}},
 		{"too many", p2d + "1 2 3 4 5 6 1 8 9\n", []string{
 			"1: DATA 1 of position2d:0 at 12.5 &{Pos:{Px:1 Py:2 Pa:3} Vel:{Px:4 Py:5 Pa:6} Stall:1}",

@@ -15,9 +15,6 @@ import (
 	"callboard/subscribe/condition"
 )
 
-// toleratedDamage is the share of a file that may be missing without --allow-damaged.
-const toleratedDamage = 0.01
-
 // runDamage is what the files of a run lack together.
 type runDamage struct {
 	missing, atEdges float64  // shares of the run; see recording.Damage
@@ -60,7 +57,7 @@ func Incomplete(sources []Source) (all []*problem.Problem) {
 }
 
 // ApplyDamage corrects a verdict, which covers only the readable messages, for what the files lack.
-// It reads them again. Unless damage is allowed, too much of it makes an unbroken rule an error.
+// It reads them again. Unless damage is allowed, any of it makes an unbroken rule an error.
 func (result *Result) ApplyDamage(sources []Source, allowed bool, minCoverage *float64) error {
 	damage, err := result.damageOf(sources)
 	if err != nil {
@@ -94,6 +91,18 @@ func (result *Result) ApplyDamage(sources []Source, allowed bool, minCoverage *f
 	return nil
 }
 
+// RequireReadableCoverage applies the default coverage to a verdict that was made without one, because
+// damage is allowed. It excuses the unreadable time, and the robots with losses.
+func (result *Result) RequireReadableCoverage() {
+	for i := range result.Verdict.Rules {
+		rule := &result.Verdict.Rules[i]
+		if rule.WeakestComplete.Robot != "" {
+			rule.Weakest = rule.WeakestComplete
+			rule.RequireCoverage(nil)
+		}
+	}
+}
+
 func measureDamage(sources []Source, topics func(*player.Topic) bool) (total runDamage, err error) {
 	var files []recording.Damage
 	fileSeconds := 0.0
@@ -102,7 +111,7 @@ func measureDamage(sources []Source, topics func(*player.Topic) bool) (total run
 		if err != nil {
 			return total, fmt.Errorf("%s: %w", source.File.Name(), err)
 		}
-		if (d.Unknown || d.Missing > toleratedDamage) && !slices.Contains(total.refusals, describeDamage(d)) {
+		if (d.Unknown || d.Missing > 0) && !slices.Contains(total.refusals, describeDamage(d)) {
 			total.refusals = append(total.refusals, describeDamage(d))
 		}
 		d.Seconds = max(d.Seconds, 1e-9) // a file with one message has a weight too

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"math"
 	"slices"
+
+	"callboard/subscribe/condition"
 )
 
 // neverCoverage is the default coverage that a Never rule needs on each robot.
@@ -28,8 +30,31 @@ type RobotCoverage struct {
 	Share float64
 }
 
-// weakestRobot returns the first of the selected robots that have the lowest coverage of a rule.
-func (c *Criteria) weakestRobot(rule int, robots []*Robot, lengths lengths) (weakest RobotCoverage) {
+// lowerTo keeps the first robot with the lowest share.
+func (c *RobotCoverage) lowerTo(other RobotCoverage) {
+	if c.Robot == "" || other.Share < c.Share {
+		*c = other
+	}
+}
+
+// readableShare returns the share of one robot's time outside its gaps of unreadable messages.
+// The cause Unreadable has half of each gap; see watch.miss.
+func (c Coverage) readableShare() float64 {
+	var blind, unreadable float64 // s
+	for _, b := range c.Blind {
+		blind += b.Seconds
+		if b.Code == condition.Unreadable {
+			unreadable += b.Seconds
+		}
+	}
+	if unreadable == 0 {
+		return 1
+	}
+	return 1 - (1-c.Share)*2*unreadable/blind
+}
+
+// weakestRobots returns a rule's Result.Weakest and Result.WeakestComplete.
+func (c *Criteria) weakestRobots(rule int, robots []*Robot, lengths lengths) (weakest, weakestComplete RobotCoverage) {
 	for i, r := range robots {
 		if r.monitor.watches[rule].probe == nil {
 			continue
@@ -39,11 +64,12 @@ func (c *Criteria) weakestRobot(rule int, robots []*Robot, lengths lengths) (wea
 		if own.Share == 0 { // a window that never filled has tested nothing
 			share = 0
 		}
-		if weakest.Robot == "" || share < weakest.Share {
-			weakest = RobotCoverage{Robot: r.name, Share: share}
+		weakest.lowerTo(RobotCoverage{Robot: r.name, Share: share})
+		if !slices.ContainsFunc(own.Blind, func(b Blind) bool { return b.Code == condition.Lost }) {
+			weakestComplete.lowerTo(RobotCoverage{Robot: r.name, Share: share / max(share, own.readableShare(), minMissed)})
 		}
 	}
-	return weakest
+	return weakest, weakestComplete
 }
 
 // RequireCoverage turns a pass into an error if any robot has less than the RequiredCoverage.

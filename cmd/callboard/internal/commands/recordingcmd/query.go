@@ -112,11 +112,11 @@ func (q *querier) run(ctx context.Context, files []string) error {
 	if q.perWorld || q.measures != nil {
 		q.readParameters()
 	}
-	q.noteGrouping(all)
 	ranged, err := q.resolveRanges(ctx, all)
 	if err != nil {
 		return err
 	}
+	q.noteGrouping(all)
 	q.apart = len(ranged) > 1 || q.perFile || q.hasTrials
 	for i, r := range ranged {
 		q.number = i
@@ -187,7 +187,7 @@ func (q *querier) search(ctx context.Context) error {
 	}
 	if q.measures != nil {
 		q.measures.motions = reportedMotions{}
-		c.Sink = q.measures.motions.follow(q.current, q.isSimulated() && !q.from.Set, c.Sink)
+		c.Sink = q.measures.motions.follow(q.current, c.Sink)
 	}
 	s, err := search.New(c)
 	if err != nil {
@@ -213,6 +213,9 @@ func (q *querier) search(ctx context.Context) error {
 	}
 	states.cutToRange(result.Verdict.Robots, q.query)
 	parts := q.judgedParts(s, result)
+	if q.allowDamaged && q.minCoverage == nil {
+		requireReadableCoverage(result, parts)
+	}
 	if damaged && q.judges {
 		if err := q.applyDamage(result, parts); err != nil {
 			return err
@@ -245,10 +248,10 @@ func (q *querier) search(ctx context.Context) error {
 // applyDamage corrects the verdicts of a run and its parts for what its files lack.
 func (q *querier) applyDamage(whole *search.Result, parts []judgedPart) error {
 	defer q.env.Progress("measuring", true, func(time.Duration) string { return "the damage" })()
-	err := whole.ApplyDamage(q.current.Sources, q.allowDamaged, q.minCoverage)
+	err := whole.ApplyDamage(q.current.Sources, q.allowDamaged, q.judgeCoverage())
 	for _, part := range parts {
 		if err == nil && part.Result != whole {
-			err = part.ApplyDamage(q.current.Sources, q.allowDamaged, q.minCoverage)
+			err = part.ApplyDamage(q.current.Sources, q.allowDamaged, q.judgeCoverage())
 		}
 	}
 	return err
@@ -262,7 +265,7 @@ func (q *querier) compile(ctx context.Context) (err error) {
 	}
 	m := q.scenario.Matching()
 	c := query.Config{
-		Subscriptions: q.asked, Rules: rules, MinCoverage: q.minCoverage, Coverage: true, Annotate: q.scenario.Annotate,
+		Subscriptions: q.asked, Rules: rules, MinCoverage: q.judgeCoverage(), Coverage: true, Annotate: q.scenario.Annotate,
 		Zones: m.Zones, ConditionLength: m.ConditionLength, HistoryMemory: m.HistoryMemory, Proximity: m.Proximity,
 		Spans: q.summary || q.episodes || q.plot != "",
 	}

@@ -81,7 +81,7 @@ Run callboard help conditions for the condition language.`,
 			cmdresults.WarmUpFlag(warmUp),
 			&cli.BoolFlag{Name: "per-file", Usage: "treat each recording as a run of its own, instead of merging them"},
 			&cli.BoolFlag{Name: "per-world", Usage: "give each world, such as an instance of Stage, its own row and verdict"},
-			&cli.BoolFlag{Name: "allow-damaged", Usage: "let rules pass on a recording that lacks a robot or messages, or is over 1 % unreadable;\nimplies --min-coverage 0"},
+			&cli.BoolFlag{Name: "allow-damaged", Usage: "let rules pass on a recording that lacks a robot or messages, or is partly unreadable"},
 		}, cmdclient.OptionFlags(minInterval, hold), []cli.Flag{
 			&cli.StringFlag{Name: "keep", Usage: "accepted for compatibility with watch (all or latest); has no effect"},
 			&cli.GenericFlag{Name: "from", Value: from, Usage: "start at `TIME`: " + timepoint.Usage},
@@ -146,9 +146,6 @@ Run callboard help conditions for the condition language.`,
 			q.allowDamaged = c.Bool("allow-damaged")
 			if q.allowDamaged && !judges {
 				return cmdutil.Usagef("--allow-damaged needs a rule, such as --never CONDITION")
-			}
-			if q.allowDamaged && q.minCoverage == nil { // the readable part may be small
-				q.minCoverage = new(0.0)
 			}
 			if c.Bool("clips") {
 				if !judges || len(cmdconfig.ConfigFiles(c)) == 0 {

@@ -80,7 +80,7 @@ func (q *querier) noteGrouping(all []runs.Run) {
 	case q.perFile:
 	case len(all) > 1:
 		q.env.Say(q.env.Stderr, "callboard query: the files cover the same time of a robot, so they are searched as %d separate runs", len(all))
-	case all[0].Trials() > 1 && q.reportsByTrial():
+	case (all[0].Trials() > 1 || q.hasTrials) && q.reportsByTrial():
 	case recordings > 1 && q.measures != nil:
 		q.env.Say(q.env.Stderr, "callboard query: the %d recordings are pooled as one run; add --per-file to measure each by itself", recordings)
 	case all[0].Trials() > 1:

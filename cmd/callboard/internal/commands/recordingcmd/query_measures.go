@@ -205,7 +205,7 @@ func (q *querier) identifyRun() (recordedRun, map[string]reportedMotion) {
 		identity.Seed = &trial.Seed
 	}
 	motions := map[string]reportedMotion{}
-	if trial != nil && !q.from.Set && !q.to.Set {
+	if trial != nil && !q.from.Set && q.reachesEnd() {
 		identity.Source = fromSimulator
 		for _, motion := range trial.Robots {
 			motions[motion.Robot] = reportedMotion{Motion: motion}

@@ -35,7 +35,7 @@ func (m *reportedMotion) observe(a *view.Arrival) {
 type reportedMotions map[string]*reportedMotion
 
 // follow adds the observation of each robot to the sinks of next, which may be nil.
-func (all reportedMotions) follow(current runs.Run, startsAtZero bool, next func(robot string) query.Sink) func(robot string) query.Sink {
+func (all reportedMotions) follow(current runs.Run, next func(robot string) query.Sink) func(robot string) query.Sink {
 	isUntimed := slices.ContainsFunc(filesOf(current), (*recording.File).IsUntimed)
 	return func(robot string) (sink query.Sink) {
 		if next != nil {
@@ -43,7 +43,6 @@ func (all reportedMotions) follow(current runs.Run, startsAtZero bool, next func
 		}
 		m := &reportedMotion{}
 		m.odometer.IsUntimed = isUntimed
-		m.odometer.StartsAtZero = startsAtZero
 		all[robot] = m
 		observe := sink.Observe
 		sink.Observe = func(a *view.Arrival, holds func(int) bool) {

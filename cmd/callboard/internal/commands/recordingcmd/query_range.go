@@ -8,6 +8,7 @@ import (
 	"callboard/bridge/recording"
 	"callboard/bridge/recording/replay"
 	"callboard/cmd/callboard/internal/recordings/runs"
+	"callboard/cmd/callboard/internal/recordings/timepoint"
 	"callboard/internal/safetext"
 )
 
@@ -60,6 +61,19 @@ func (q *querier) enter(r rangedRun) {
 	q.current = r.Run
 	q.from = r.from
 	q.to = r.to
+}
+
+// reachesEnd reports whether --to is known to leave out no reading of the current run.
+func (q *querier) reachesEnd() bool {
+	if !q.to.Set {
+		return true
+	}
+	for _, span := range q.current.Spans {
+		if *momentOf(q.to, span.First) < span.Last-timepoint.Rounding {
+			return false
+		}
+	}
+	return len(q.current.Spans) > 0
 }
 
 func filesOf(run runs.Run) (files []*recording.File) {

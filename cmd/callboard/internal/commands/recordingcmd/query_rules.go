@@ -127,7 +127,7 @@ func (row RuleRow) line(coverage judge.Coverage) string {
 func (q *querier) ruleRowsIn(part judgedPart, r *judge.Result) []RuleRow {
 	rows := q.ruleRows(r)
 	for i := range rows {
-		if namesRun := rows[i].File != "" && rows[i].Robot == ""; namesRun && part.world != "" {
+		if namesRun := rows[i].File != "" && r.Weakest.Robot == ""; namesRun && part.world != "" {
 			rows[i].File = q.current.FirstFileIn(part.world)
 		}
 		rows[i].World = part.world
@@ -138,6 +138,9 @@ func (q *querier) ruleRowsIn(part judgedPart, r *judge.Result) []RuleRow {
 
 func (q *querier) ruleRows(r *judge.Result) (rows []RuleRow) {
 	row := RuleRow{Rule: r.Rule.String(), Outcome: r.Outcome, Message: r.Reason, File: q.label(), Trial: q.trialNumber(), Name: r.Rule.Name, Coverage: r.Coverage.Share, text: r.Reason}
+	if row.File != "" {
+		row.File = q.current.FirstFileOf(r.Weakest.Robot)
+	}
 	for _, f := range r.Failures {
 		row.Robot, row.Time, row.File, row.text = f.Robot, &f.Time, q.fileOf(f.Robot, f.Time), r.Explain(f, fmt.Sprintf("%.3f", f.Time))
 		rows = append(rows, row)

@@ -21,6 +21,9 @@ type rowGroup struct {
 type groupSummary struct {
 	Robot string `json:"robot,omitempty"`
 	experiment.Summary
+	// These hide the Summary's fields, and are nil if the group has no verdicts of its own.
+	Passed       *int                 `json:"passed"`
+	PassInterval *experiment.Interval `json:"pass_interval"`
 }
 
 // printStatistics prints what run --summary does, with each row of the measures as a run.
@@ -36,7 +39,13 @@ func (q *querier) printStatistics(out *cmdresults.ResultRows) error {
 		cells := s.Cells(m.asked, goals)
 		if out.IsTable() {
 			cells = cmdresults.SummaryTableCells(&s, m.asked, goals)
-			cells = slices.DeleteFunc(cells, func(c experiment.Cell) bool { return !showsPasses && isPassColumn(c.Name) })
+		}
+		data := groupSummary{Robot: g.robot, Summary: s}
+		if showsPasses {
+			data.Passed = &s.Passed
+			data.PassInterval = s.PassInterval
+		} else {
+			cells = slices.DeleteFunc(cells, isPassColumn)
 		}
 		if m.perRobot {
 			cells = slices.Insert(cells, 0, experiment.Cell{Name: "robot", Value: g.robot})
@@ -44,7 +53,7 @@ func (q *querier) printStatistics(out *cmdresults.ResultRows) error {
 		if hasWorlds && out.IsTable() {
 			cells = slices.Insert(cells, 0, experiment.Cell{Name: "world", Value: g.world})
 		}
-		if err := out.Add(groupSummary{g.robot, s}, cells); err != nil {
+		if err := out.Add(data, cells); err != nil {
 			return err
 		}
 	}
@@ -55,8 +64,8 @@ func (q *querier) printStatistics(out *cmdresults.ResultRows) error {
 	return err
 }
 
-func isPassColumn(name string) bool {
-	return strings.EqualFold(name, "passed") || strings.EqualFold(name, "pass rate")
+func isPassColumn(c experiment.Cell) bool {
+	return slices.Contains([]string{"passed", "pass rate", "pass_interval.low", "pass_interval.high"}, strings.ToLower(c.Name))
 }
 
 // groupRows returns the groups in the order of their first rows. With --per-world, the worlds are the runs.

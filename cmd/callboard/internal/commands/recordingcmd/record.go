@@ -43,7 +43,7 @@ message, record reports the reason and exits with status 1.
 The file names the robots that never answered, and those whose messages were lost. At
 its end, a recording of a broker waits for the readings that are in flight. If their
 broker is unreachable for 10 s, or you press Ctrl-C while it waits, it marks them as
-lost. If anything is missing, record keeps the file and exits with status 1.`,
+lost. In all these cases, record keeps the file and exits with status 1.`,
 		Examples: []string{
 			"callboard record -o lab.log --player r0=localhost:6665",
 			"callboard worlds export cave && callboard record -o lab.mcap --player-cfg cave.cfg --duration 10m",

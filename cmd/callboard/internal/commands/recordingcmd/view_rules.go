@@ -44,7 +44,7 @@ func printOutcomes(ctx context.Context, env *cmdutil.Env, page *viewer.Viewer) {
 	hasFiles := slices.ContainsFunc(verdicts, func(v viewer.TrialVerdict) bool { return v.Run.Name() != verdicts[0].Run.Name() })
 	for _, verdict := range verdicts {
 		noteLeadIns(env, "note: ", verdict.Run)
-		q := &querier{current: verdict.Run, hasTrials: hasTrials, several: hasFiles}
+		q := &querier{current: verdict.Run, hasTrials: hasTrials, several: hasFiles, apart: hasFiles}
 		for i := range verdict.Rules {
 			r := &verdict.Rules[i]
 			for _, row := range q.ruleRows(r) {

@@ -2,7 +2,6 @@ package mainjob
 
 import (
 	"bytes"
-	"encoding/json"
 	"fmt"
 	"io"
 	"math/rand/v2"
@@ -270,20 +269,6 @@ func damageRandomly(random *rand.Rand, data []byte, target int) (damaged []byte,
 	return data, fmt.Sprint("overwritten at ", from, to)
 }
 
-// countMessages returns the number of readable messages in a file.
-func countMessages(t *testing.T, path string) uint64 {
-	f, err := recording.Open(path)
-	if err != nil {
-		return 0
-	}
-	defer f.Close()
-	survey, err := f.Survey(t.Context(), nil)
-	if err != nil {
-		return 0
-	}
-	return survey.Messages
-}
-
 // Damage never turns a failure into a pass. The only exception is the documented tolerance: at most
 // 1 % of a file is missing, and the coverage shows it.
 func TestEvidenceUnderDamage(t *testing.T) {
@@ -315,16 +300,13 @@ func TestEvidenceUnderDamage(t *testing.T) {
 		expectQuery(t, parts, rule[0]+" "+strings.ReplaceAll(rule[1], " ", ""), `(?m)^(1 )?fail`)
 
 		var given, damages []string
-		isTolerated := true
 		victim := random.IntN(len(parts))
 		for i, path := range parts {
-			written := countMessages(t, path)
 			switch {
 			case i != victim && random.IntN(8) > 0:
 			case random.IntN(5) == 0:
 				p.must(os.Remove(path))
 				damages = append(damages, path+" removed")
-				isTolerated = false
 				continue
 			default:
 				data, err := os.ReadFile(path)
@@ -332,22 +314,73 @@ func TestEvidenceUnderDamage(t *testing.T) {
 				data, how := damageRandomly(random, data, bytes.Index(data, []byte("7.000 +0")))
 				p.must(os.WriteFile(path, data, 0o600))
 				damages = append(damages, path+" "+how)
-				isTolerated = isTolerated && float64(countMessages(t, path)) >= 0.99*float64(written)
 			}
 			given = append(given, path)
 		}
 		code, stdout, stderr := commandtest.RunProgram(t.Context(), slices.Concat([]string{"query", "--json"}, rule, given)...)
-		if code != 0 {
-			continue
-		}
-		showsDamage := false
-		for line := range strings.Lines(stdout) {
-			var row recordingcmd.RuleRow
-			p.must(json.Unmarshal([]byte(line), &row))
-			showsDamage = showsDamage || row.Coverage < 1
-		}
-		if !isTolerated || !showsDamage || stderr == "" {
+		if code == 0 {
 			t.Errorf("seed %d: %q passes after %q:\n%s%s", seed, rule, damages, stdout, stderr)
 		}
 	}
+}
+
+func TestAllowDamagedExcusesOnlyWhatIsMissing(t *testing.T) {
+	record := func(hasLoss bool) []string {
+		p := newPartedRecording(t, "run.log", "cave/a", "cave/b")
+		p.steps(1, 10, 0)
+		if hasLoss {
+			p.event(1, recording.Record{Kind: recording.Lost, Cause: recording.UnconfirmedEnd})
+		}
+		for tenths := 11; tenths <= 300; tenths++ {
+			p.step(0, tenths, 0)
+		}
+		return p.end()
+	}
+	const flags = "--never position.x>1 --allow-damaged"
+	expectQuery(t, record(true), flags, `^0 pass`)
+	expectQuery(t, record(true), flags+" --min-coverage 0.9", `^1 error .* for b, below 90 %`)
+	expectQuery(t, record(false), flags, `^1 error .* for b, below 90 %`)
+}
+
+func TestEmptyLastPartWithARobotThatNeverAnswered(t *testing.T) {
+	p := newPartedRecording(t, "run.log", "cave/a")
+	absent := recording.Record{Kind: recording.Lost, Cause: recording.NoAnswer, Robot: "b"}
+	p.must(p.writer.Write(&absent))
+	p.steps(1, 50, 0)
+	p.rotate()
+	p.must(p.writer.Write(&absent))
+	expectQuery(t, p.end(), "--never position.x>1 --robot a", `^0 pass`)
+}
+
+func TestDamageExcusesNoSilentRobot(t *testing.T) {
+	p := newPartedRecording(t, "old.log", "cave/a", "cave/b")
+	p.steps(1, 450, 0)
+	for tenths := 451; tenths <= 600; tenths++ {
+		p.step(0, tenths, 0)
+	}
+	path := p.end()[0]
+	whole, err := os.ReadFile(path)
+	p.must(err)
+	lineAt := func(stamp string) int { return bytes.Index(whole, []byte("\n"+stamp)) + 1 }
+	for name, data := range map[string][]byte{
+		"zeros":  slices.Concat(whole[:lineAt("0000000002.000")], make([]byte, 200_000), whole[lineAt("0000000002.100")-1:]),
+		"a hole": slices.Concat(whole[:lineAt("0000000002.000")], make([]byte, 50_000), whole[lineAt("0000000022.000")-1:]),
+	} {
+		t.Run(name, func(t *testing.T) {
+			p.must(os.WriteFile(path, data, 0o600))
+			expectQuery(t, []string{path}, "--never position.x>1 --allow-damaged", `^1 error .* for b, below 90 %`)
+			expectQuery(t, []string{path}, "--never position.x>1 --allow-damaged --robot a", `^0 pass`)
+		})
+	}
+}
+
+func TestLineWithoutValuesIsDamage(t *testing.T) {
+	p := newPartedRecording(t, "old.log", "cave/a")
+	p.steps(1, 100, 0)
+	path := p.end()[0]
+	data, err := os.ReadFile(path)
+	p.must(err)
+	data = regexp.MustCompile(`(?m)^(0000000002\.000 .* position2d 00 001 001) .*$`).ReplaceAll(data, []byte("$1"))
+	p.must(os.WriteFile(path, data, 0o600))
+	expectQuery(t, []string{path}, "--never position.x>1", `^1 error .*the recording is damaged`)
 }

@@ -2,6 +2,7 @@ package mainjob
 
 import (
 	"bytes"
+	"cmp"
 	"compress/gzip"
 	"encoding/json"
 	"fmt"
@@ -66,11 +67,12 @@ func TestDamagedRecordings(t *testing.T) {
 	for name, c := range map[string]struct {
 		data      []byte
 		inFolder  bool
+		robot     string // "" for all
 		refusal   string // "" if the rule passes without the flag
 		coverage  float64
 		tolerance float64 // besides 0.01
 	}{
-		"log, 1 % unreadable":    {data: textLog(playerLine, 50, 52), coverage: 0.99},
+		"log, 1 % unreadable":    {data: textLog(playerLine, 50, 52), refusal: "1 % is missing", coverage: 0.99},
 		"log, 1.5 % unreadable":  {data: textLog(playerLine, 50, 53), refusal: "1.5 % is missing", coverage: 0.985},
 		"log, end unreadable":    {data: textLog(playerLine, 20, 200), refusal: "90 % is missing", coverage: 0.1},
 		"log, middle unreadable": {data: textLog(playerLine, 10, 190), refusal: "90 % is missing", coverage: 0.1, tolerance: 0.02},
@@ -84,7 +86,7 @@ func TestDamagedRecordings(t *testing.T) {
 		"MCAP, intact":           {data: own, coverage: 1},
 		"MCAP, cut":              {data: cut(own, 0.33), refusal: unknown, coverage: 1},
 		"MCAP, zeroed":           {data: zeroSecondQuarter(own), refusal: "% is missing", coverage: 0.6, tolerance: 0.15},
-		"ROS 1, cut":             {data: cut(bag("sensors.bag"), 0.95), refusal: unknown, coverage: 0.5}, // one of its two robots has no position
+		"ROS 1, cut":             {data: cut(bag("sensors.bag"), 0.95), robot: "robot", refusal: unknown, coverage: 1}, // r2 has no position
 		"ROS 2, cut":             {data: bag("breach-cut.mcap"), refusal: unknown, coverage: 1},
 		"ROS 2, zeroed":          {data: bag("breach-zeroed.mcap"), refusal: "% is missing", coverage: 0.5},
 		"ROS 2, cut in a folder": {data: bag("breach-cut.mcap"), inFolder: true, refusal: "% is missing", coverage: 0.25},
@@ -107,7 +109,7 @@ func TestDamagedRecordings(t *testing.T) {
 			}
 			judgeFiles := func(want judge.Outcome, args ...string) (row recordingcmd.RuleRow) {
 				t.Helper()
-				code, stdout, stderr := commandtest.RunProgram(t.Context(), append([]string{"query", path, "--json", "--never"}, args...)...)
+				code, stdout, stderr := commandtest.RunProgram(t.Context(), append([]string{"query", path, "--robot", cmp.Or(c.robot, "*"), "--json", "--never"}, args...)...)
 				err := json.NewDecoder(strings.NewReader(stdout)).Decode(&row)
 				if err != nil || row.Outcome != want || (code == 0) != (want == judge.Pass) {
 					t.Fatalf("%q: want %s, got status %d:\n%s%s", args, want, code, stdout, stderr)

@@ -84,6 +84,7 @@ func TestResultsNameTheFileOfTheirWorld(t *testing.T) {
 		files = append(files, p.end()...)
 	}
 	expectQuery(t, files, "--measure position.x --per-world", `(?s)a\.mcap +a .*b\.mcap +b .*a\.mcap +a .*b\.mcap +b `)
+	expectQuery(t, files, "--never position.x>9 --robot b-r0", `^0 pass .*b\.mcap, trial 1`)
 	expectQuery(t, files, "--never position.x>9 --per-world", `^0 pass .*a\.mcap, world a.*\npass .*b\.mcap, world b`)
 	expectQuery(t, files, "--never position.x>9", `b\.mcap: no robot moved before the first reset of b,`)
 	expectQuery(t, files, "position.x>1 --summary --csv", `b\.mcap.*b-r0|b-r0.*b\.mcap`)

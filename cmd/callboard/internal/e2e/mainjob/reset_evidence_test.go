@@ -163,3 +163,38 @@ func TestPlotPartsPathsAtResets(t *testing.T) {
 		t.Errorf("the path has %d strokes without resets, and %d with two", whole, parted)
 	}
 }
+
+func TestResetBetweenFilesPartsTrials(t *testing.T) {
+	var files []string
+	for trial, speed := range []float64{1, 0.25} {
+		p := newPartedRecording(t, "trial.log", "cave/a")
+		p.mark(uint32(trial+1), 0)
+		p.drive(45*trial+1, 45*trial+41, speed)
+		files = append(files, p.end()...)
+	}
+	const want = `^1 pass .*trial 1\)\nfail .*trial 2\)\n`
+	expectQuery(t, files, "--eventually position.x>2", want)
+	expectQuery(t, []string{files[1], files[0]}, "--eventually position.x>2", want)
+}
+
+func TestFilesOfOneWorldAreMatchedByTheirResets(t *testing.T) {
+	record := func(robot string, speeds ...float64) string {
+		p := newPartedRecording(t, robot+".log", "cave/"+robot)
+		for trial, speed := range speeds {
+			p.mark(uint32(trial), 0)
+			p.drive(50*trial+1, 50*trial+41, speed)
+		}
+		return p.end()[0]
+	}
+	a := record("a", 0.25, 0.25, 1)
+	b := record("b", 0, 0.25, 1) // at rest until the first reset
+	const want = `^1 pass .*trial 1\)\npass .*100 %.*trial 2\)\n(fail .*trial 3\)\n){2}`
+	expectQuery(t, []string{a, b}, "--never position.x>2", want)
+	expectQuery(t, []string{b, a}, "--never position.x>2", want)
+}
+
+func TestSummaryWithoutARuleHasNoPasses(t *testing.T) {
+	files := threeResets(t, "whole.log", false)
+	expectQuery(t, files, "--per-robot --summary --csv", `^0 robot,world,runs,errors,collisions`)
+	expectQuery(t, files, "--per-robot --summary --json", `^0 .*"passed":null,"pass_interval":null`)
+}

@@ -35,8 +35,6 @@ type sample struct {
 type Odometer struct {
 	// IsUntimed says that a reader has invented the timestamps, so that no step counts as a jump.
 	IsUntimed bool
-	// StartsAtZero says that the readings begin with a simulation's first step, which started at time 0.
-	StartsAtZero bool
 
 	last        sample
 	hasPosition bool
@@ -64,9 +62,6 @@ func (o *Odometer) Take(a *view.Arrival) {
 	}
 	if p.Stall && !o.wasStalled {
 		o.collisions++
-	}
-	if !o.hasReading && o.StartsAtZero && !p.Stall && a.Time <= longestInterval && p.Speed > 0 {
-		o.distance += p.Speed * a.Time // no reading has the start pose
 	}
 	o.hasReading = true
 	o.wasStalled = p.Stall

@@ -84,7 +84,8 @@ func (f *file) firstStamp() float64 {
 	return first
 }
 
-// splitRestarts divides recordings that were made side by side. Trial n has the n-th trial of each.
+// splitRestarts divides recordings that were made side by side. Trial n has the n-th trial of each,
+// unless a reset lies between those.
 func (r Run) splitRestarts(ctx context.Context) ([]Run, error) {
 	var all []Run
 	for _, one := range r.Recordings() {
@@ -101,9 +102,13 @@ func (r Run) splitRestarts(ctx context.Context) ([]Run, error) {
 			source.File = view
 			return source
 		}
-		for n, trial := range trials {
-			if n == len(all) {
-				all = append(all, Run{RepeatsFiles: n > 0, Spans: recording.Spans{}, LeadIns: recording.Spans{}, LiveNumbers: map[string]uint32{}})
+		n := 0
+		for i, trial := range trials {
+			for n < len(all) && all[n].compareResets(trial) < 0 {
+				n++
+			}
+			if n == len(all) || all[n].compareResets(trial) > 0 {
+				all = slices.Insert(all, n, Run{RepeatsFiles: i > 0, Spans: recording.Spans{}, LeadIns: recording.Spans{}, LiveNumbers: map[string]uint32{}})
 			}
 			all[n].Spans.Add(trial.Spans)
 			all[n].LeadIns.Add(trial.LeadIns)
@@ -113,8 +118,10 @@ func (r Run) splitRestarts(ctx context.Context) ([]Run, error) {
 			}
 			for _, view := range trial.Files {
 				all[n].Sources = append(all[n].Sources, sourceOf(view))
-				all[n].RepeatsFiles = all[n].RepeatsFiles && slices.ContainsFunc(trials[0].Files, func(f *recording.File) bool { return f.Whole() == view.Whole() })
+				isRepeated := i > 0 && slices.ContainsFunc(trials[0].Files, func(f *recording.File) bool { return f.Whole() == view.Whole() })
+				all[n].RepeatsFiles = all[n].RepeatsFiles && isRepeated
 			}
+			n++
 		}
 	}
 	if len(all) == 1 && len(all[0].LeadIns) == 0 {
@@ -128,6 +135,22 @@ func (r Run) splitRestarts(ctx context.Context) ([]Run, error) {
 		}
 	}
 	return all, nil
+}
+
+// compareResets returns -1 if r ends before a reset that another file's trial follows, 1 in the
+// opposite case, and otherwise 0. A file without marks has the number 0, so the times must differ too.
+func (r Run) compareResets(other recording.TrialFiles) int {
+	for _, world := range slices.Sorted(maps.Keys(other.Spans)) {
+		own, hasWorld := r.Spans[world]
+		switch {
+		case !hasWorld || r.LiveNumbers[world] == other.LiveNumbers[world]:
+		case own.Last < other.Spans[world].First:
+			return -1
+		case own.First > other.Spans[world].Last:
+			return 1
+		}
+	}
+	return 0
 }
 
 // scanSources finds what each source holds, if there are several.
