@@ -41,6 +41,16 @@ func (r *Record) leapsBehindEcho(in *Input, lag float64) bool {
 	return leapt && hasLasted && !hasPeerOnTime && r.isLateBeforeLink(in)
 }
 
+// backlogBeforeStep returns the delay that the server's readings have gained while an input was frozen
+// or silent, if its stamps have now gone back. No echo keeps that delay from passing for a part of the step.
+func (r *Record) backlogBeforeStep(in *Input, now float64) float64 {
+	wasInterrupted := now-in.running.advanced > in.Period().Seconds()+MinTimeout
+	if !r.repliesLackClock() || !in.wentBack || !in.IsStream() || !wasInterrupted {
+		return 0
+	}
+	return max(0, r.frontDelay()-in.delay)
+}
+
 // isLateBeforeLink reports whether the link's backlog does not explain an input's delay.
 func (r *Record) isLateBeforeLink(in *Input) bool {
 	unanswered := in.arrival.advanced - r.repliedAt // a late robot is asked again at once

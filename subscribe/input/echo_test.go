@@ -249,3 +249,25 @@ func TestStepBehindEchoIsNoRecovery(t *testing.T) {
 		}
 	}
 }
+
+func TestStepBackInAFreezeHidesNoBacklogBehindAnEcho(t *testing.T) {
+	r := newAskedRobot(true)
+	for tenths := range 200 {
+		taken := float64(tenths) / 10
+		backlog := min(max(0, taken-5), 3, max(0, (18-taken)/2))
+		now := taken + backlog
+		scannerClock := min(taken, 5)
+		if taken > 7.5 {
+			scannerClock = taken - 500
+		}
+		r.send(&r.base, taken, now)
+		r.send(&r.scanner, scannerClock, now)
+		r.reply(scannerClock, now)
+		if backlog > 0.8 && r.sees() {
+			t.Fatalf("at %.1f s, a scan of %.1f s ago is current", now, backlog)
+		}
+	}
+	if !r.sees() {
+		t.Error("the scanner is still late after the backlog")
+	}
+}

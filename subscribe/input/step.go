@@ -170,7 +170,9 @@ func (r *Record) takeSteps(in *Input, lag, now float64) {
 	if !showsListed && (in.wentBack || leaptWhileLate) {
 		r.confirmLeap(in)
 		in.inherited = in.inherited || !in.wentBack // it may have recovered instead
-		grown := lag - in.lastLag
+		hidden := r.backlogBeforeStep(in, now)
+		in.inherited = in.inherited || hidden > 0 // the other devices may be late by themselves
+		grown := lag - in.lastLag - hidden
 		in.shift(grown)
 		r.addOwnStep(in, grown, now)
 	}
