@@ -273,6 +273,7 @@ func (b *edge) ack(a *api.Ack) {
 	if s == nil {
 		return
 	}
+	s.predecessor.confirmReport()
 	if a.Source == protocol.Corrections {
 		s.corrections.ack(a.Num)
 		b.retry(s)

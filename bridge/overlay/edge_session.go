@@ -101,7 +101,6 @@ func checkID(what, id string) string {
 func (b *edge) attached(c api.Conn, id string) *session {
 	if conn := b.conns[c]; conn != nil {
 		conn.heard = b.now
-		conn.session.predecessor.confirmReport()
 		return conn.session
 	}
 	b.fail(c, id, protocol.BadMessage, "hello must come first")
@@ -134,6 +133,9 @@ func (b *edge) disconnected(in *api.Disconnected) {
 		return
 	}
 	s := conn.session
+	if in.Closed {
+		s.predecessor.confirmReport()
+	}
 	b.detach(s)
 	if s.anonymous || in.Goodbye {
 		b.endSession(s)
