@@ -92,7 +92,7 @@ func (result *Result) ApplyDamage(sources []Source, allowed bool, minCoverage *f
 }
 
 // RequireReadableCoverage applies the default coverage to a verdict that was made without one, because
-// damage is allowed. It excuses the unreadable time, and the robots with losses.
+// damage is allowed. It excuses the time of missing messages, and the robots that lack their end.
 func (result *Result) RequireReadableCoverage() {
 	for i := range result.Verdict.Rules {
 		rule := &result.Verdict.Rules[i]

@@ -37,13 +37,13 @@ func (c *RobotCoverage) lowerTo(other RobotCoverage) {
 	}
 }
 
-// readableShare returns the share of one robot's time outside its gaps of unreadable messages.
-// The cause Unreadable has half of each gap; see watch.miss.
+// readableShare returns the share of one robot's time outside its gaps of lost or unreadable messages.
+// Those causes have half of each gap; see watch.miss.
 func (c Coverage) readableShare() float64 {
 	var blind, unreadable float64 // s
 	for _, b := range c.Blind {
 		blind += b.Seconds
-		if b.Code == condition.Unreadable {
+		if b.Code == condition.Unreadable || b.Code == condition.Lost {
 			unreadable += b.Seconds
 		}
 	}
@@ -65,7 +65,7 @@ func (c *Criteria) weakestRobots(rule int, robots []*Robot, lengths lengths) (we
 			share = 0
 		}
 		weakest.lowerTo(RobotCoverage{Robot: r.name, Share: share})
-		if !slices.ContainsFunc(own.Blind, func(b Blind) bool { return b.Code == condition.Lost }) {
+		if lacksEnd := slices.Contains(r.monitor.missed, condition.Lost); !lacksEnd {
 			weakestComplete.lowerTo(RobotCoverage{Robot: r.name, Share: share / max(share, own.readableShare(), minMissed)})
 		}
 	}

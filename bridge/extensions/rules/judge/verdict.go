@@ -33,7 +33,7 @@ type Result struct {
 	Reason   string    // of an Error or a Skip
 	Coverage Coverage
 	Weakest  RobotCoverage // of the selected robot that was tested least
-	// WeakestComplete is the same among the robots whose messages no recorder has missed, in their readable time.
+	// WeakestComplete is the same among the robots whose last messages no recorder has missed, in their readable time.
 	WeakestComplete RobotCoverage
 }
 

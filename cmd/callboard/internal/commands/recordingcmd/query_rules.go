@@ -127,7 +127,7 @@ func (row RuleRow) line(coverage judge.Coverage) string {
 func (q *querier) ruleRowsIn(part judgedPart, r *judge.Result) []RuleRow {
 	rows := q.ruleRows(r)
 	for i := range rows {
-		if namesRun := rows[i].File != "" && r.Weakest.Robot == ""; namesRun && part.world != "" {
+		if namesRun := rows[i].File != "" && rows[i].Robot == ""; namesRun && part.world != "" {
 			rows[i].File = q.current.FirstFileIn(part.world)
 		}
 		rows[i].World = part.world

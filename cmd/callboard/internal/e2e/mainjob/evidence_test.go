@@ -269,8 +269,7 @@ func damageRandomly(random *rand.Rand, data []byte, target int) (damaged []byte,
 	return data, fmt.Sprint("overwritten at ", from, to)
 }
 
-// Damage never turns a failure into a pass. The only exception is the documented tolerance: at most
-// 1 % of a file is missing, and the coverage shows it.
+// Damage never turns a failure into a pass.
 func TestEvidenceUnderDamage(t *testing.T) {
 	first := soaktest.FirstSeed(t)
 	for i := range soaktest.Count(t, 600) {
@@ -325,10 +324,12 @@ func TestEvidenceUnderDamage(t *testing.T) {
 }
 
 func TestAllowDamagedExcusesOnlyWhatIsMissing(t *testing.T) {
-	record := func(hasLoss bool) []string {
+	record := func(lacksEnd bool) []string {
 		p := newPartedRecording(t, "run.log", "cave/a", "cave/b")
-		p.steps(1, 10, 0)
-		if hasLoss {
+		p.steps(1, 5, 0)
+		p.event(1, recording.Record{Kind: recording.Lost, Count: 1})
+		p.steps(6, 10, 0)
+		if lacksEnd {
 			p.event(1, recording.Record{Kind: recording.Lost, Cause: recording.UnconfirmedEnd})
 		}
 		for tenths := 11; tenths <= 300; tenths++ {

@@ -198,3 +198,14 @@ func TestSummaryWithoutARuleHasNoPasses(t *testing.T) {
 	expectQuery(t, files, "--per-robot --summary --csv", `^0 robot,world,runs,errors,collisions`)
 	expectQuery(t, files, "--per-robot --summary --json", `^0 .*"passed":null,"pass_interval":null`)
 }
+
+func TestOrderOfFilesChangesNoTrial(t *testing.T) {
+	record := func(world string, trial int) string {
+		p := newPartedRecording(t, world+".log", world+"/"+world+"-r0")
+		p.mark(uint32(trial+1), 0)
+		p.drive(45*trial+1, 45*trial+41, 1/float64(1+3*trial))
+		return p.end()[0]
+	}
+	files := []string{record("a", 0), record("a", 1), record("b", 1), record("b", 0)}
+	expectQuery(t, files, "--eventually position.x>2", `^1 pass .*trial 1\)\n(fail .*trial 2\)\n){2}$`)
+}

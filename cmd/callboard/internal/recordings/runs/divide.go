@@ -88,7 +88,9 @@ func (f *file) firstStamp() float64 {
 // unless a reset lies between those.
 func (r Run) splitRestarts(ctx context.Context) ([]Run, error) {
 	var all []Run
-	for _, one := range r.Recordings() {
+	recordings := r.Recordings()
+	slices.SortStableFunc(recordings, func(a, b Run) int { return compareStarts(a.files[0], b.files[0]) })
+	for _, one := range recordings {
 		var parts []*recording.File
 		for _, source := range one.Sources {
 			parts = append(parts, source.File)
