@@ -173,3 +173,17 @@ func TestLateTicksSampleWholeStepsOfAnotherClock(t *testing.T) {
 		}
 	}
 }
+
+// Any reading keeps an age current, so a silent scanner makes it neither late nor blind.
+func TestAgeOfAnotherRobotIsNotLateWithItsScanner(t *testing.T) {
+	q := question{condition: `other("r0", once(age(sonar) < 0.03, 0.3, 1.3))`, trigger: protocol.TriggerChange}
+	readings := joined(
+		steady("r0", base, start, end, step, value{}),
+		steady("r0", laser, start, end, step, scan(1)),
+		steady("r0", sonar, start, end, step, scan(1)),
+		steady("r1", base, start, end, step, value{x: 1}),
+	).without(func(r reading) bool { return inGap(r, laser) })
+	if got := searchRange(t, q, readings, seconds(gapStart+1650), seconds(gapStart+2950)).notifications; got != nil {
+		t.Errorf("notifications %v, want none", got)
+	}
+}
