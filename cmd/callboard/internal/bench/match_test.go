@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"testing"
+	"time"
 )
 
 // All methods find the same subscriptions, about as many as wanted.
@@ -17,7 +18,7 @@ func TestMatchMethodsAgree(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			plain, err := newPlainMatch(t.Context(), texts, n, plainTime)
+			plain, err := newPlainMatch(t.Context(), texts, n, time.Hour)
 			if err != nil || plain.n != n {
 				t.Fatal(plain.n, err)
 			}
