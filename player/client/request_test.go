@@ -159,6 +159,38 @@ func TestRequestErrors(t *testing.T) {
 // ended at once, the server is slow to read it and much is unread: the
 // connection is not reset, which real servers look for before they read.
 func TestLastCommandArrives(t *testing.T) {
+	t.Run("plain", func(t *testing.T) { checkLastCommandArrives(t, nil) })
+	t.Run("woken while it leaves", func(t *testing.T) {
+		checkLastCommandArrives(t, func(ctx context.Context, address string) (net.Conn, error) {
+			conn, err := new(net.Dialer).DialContext(ctx, "tcp", address)
+			if err != nil {
+				return nil, err
+			}
+			return &wokenLate{Conn: conn}, nil
+		})
+	})
+}
+
+// wokenLate ends the first read after CloseWrite, as a goroutine does that wakes the session too late.
+type wokenLate struct {
+	net.Conn
+	isWakeDue bool
+}
+
+func (c *wokenLate) CloseWrite() error {
+	c.isWakeDue = true
+	return c.Conn.(*net.TCPConn).CloseWrite()
+}
+
+func (c *wokenLate) Read(b []byte) (int, error) {
+	if c.isWakeDue {
+		c.isWakeDue = false
+		_ = c.SetReadDeadline(time.Unix(1, 0))
+	}
+	return c.Conn.Read(b)
+}
+
+func checkLastCommandArrives(t *testing.T, dial func(context.Context, string) (net.Conn, error)) {
 	commands := make(chan player.Message, 10)
 	read := make(chan struct{})
 	ended := make(chan error, 1)
@@ -191,7 +223,7 @@ func TestLastCommandArrives(t *testing.T) {
 		sending.Wait()
 	})
 	h := &tally{up: make(chan struct{})}
-	r := start(t, client.Config{Address: address, Handler: h})
+	r := start(t, client.Config{Address: address, Handler: h, Dial: dial})
 	<-h.up
 	cmd := &iface.Position2DCmdVel{Vel: iface.Pose2D{Px: 0.5}, State: 1}
 	for range 2 {

@@ -146,8 +146,12 @@ func (s *session) leave() {
 	if !ok || half.CloseWrite() != nil {
 		return
 	}
-	if s.conn.SetReadDeadline(time.Now().Add(farewell)) == nil {
-		_, _ = io.Copy(io.Discard, s.conn)
+	// Other goroutines wake the session with a past deadline, and may do so even now.
+	end := time.Now().Add(farewell)
+	for time.Now().Before(end) && s.conn.SetReadDeadline(end) == nil {
+		if _, err := io.Copy(io.Discard, s.conn); !errors.Is(err, os.ErrDeadlineExceeded) {
+			return
+		}
 	}
 }
 
