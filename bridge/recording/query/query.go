@@ -39,6 +39,8 @@ type Config struct {
 	Measures        []judge.Measure         // likewise
 	// MinCoverage is the share of time for which a rule must be tested; see judge.Result.RequireCoverage.
 	MinCoverage *float64
+	// ExcusesMissing applies that share only to the time whose messages the recording has.
+	ExcusesMissing bool
 	// Coverage asks for the coverage of the Subscriptions, too.
 	Coverage bool
 	// Stepped says that the caller calls Run.Settle after each step of a simulation, so
@@ -143,7 +145,10 @@ func New(c Config) (*Query, error) {
 	if c.Spans {
 		m.Install(spans, watch)
 	}
-	judged := judge.Config{Rules: c.Rules, Measures: c.Measures, MinCoverage: c.MinCoverage, Tick: c.Proximity.WithDefaults().Tick, LateTicks: !c.Stepped}
+	judged := judge.Config{
+		Rules: c.Rules, Measures: c.Measures, MinCoverage: c.MinCoverage, ExcusesMissing: c.ExcusesMissing,
+		Tick: c.Proximity.WithDefaults().Tick, LateTicks: !c.Stepped,
+	}
 	if c.Coverage {
 		judged.Conditions = q.subs
 	}

@@ -84,23 +84,12 @@ func (result *Result) ApplyDamage(sources []Source, allowed bool, minCoverage *f
 			}
 			rule.Outcome = judge.Error
 			rule.Reason += "the recording is damaged: " + strings.Join(damage.refusals, "; ") + "; use query --allow-damaged to judge the readable part"
+		case allowed && minCoverage == nil: // the judge has applied the default to the readable part
 		default:
 			rule.RequireCoverage(minCoverage)
 		}
 	}
 	return nil
-}
-
-// RequireReadableCoverage applies the default coverage to a verdict that was made without one, because
-// damage is allowed. It excuses the time of missing messages, and the robots that lack their end.
-func (result *Result) RequireReadableCoverage() {
-	for i := range result.Verdict.Rules {
-		rule := &result.Verdict.Rules[i]
-		if rule.WeakestComplete.Robot != "" {
-			rule.Weakest = rule.WeakestComplete
-			rule.RequireCoverage(nil)
-		}
-	}
 }
 
 func measureDamage(sources []Source, topics func(*player.Topic) bool) (total runDamage, err error) {

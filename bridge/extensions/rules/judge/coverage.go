@@ -30,15 +30,14 @@ type Coverage struct {
 // lastStep is the most time, in s, for which a robot's last reading stands.
 const lastStep = 0.1
 
-// minMissed is the least time, in s, that missing messages count for, so that rounding cannot hide them.
-const minMissed = 0.001
-
 // ledger sums up the states of a watch on a recording. Its times are in s.
 type ledger struct {
 	leadIn        *leadIn // the monitor's
+	gaps          *gaps   // likewise
 	blind         map[condition.Lack]float64
 	since         float64 // elapsed; the time before is accounted for
 	stalled       float64 // the part of blind that the stamps do not show
+	faultsInGaps  float64 // the part of blind that lies in gaps, without their own causes and filling windows
 	heldInSight   bool    // it has held at a moment that was not blind
 	firstHeldAt   float64 // s, the reading time of the first such moment
 	isProvenEarly bool    // it has been proven since before the range
@@ -62,6 +61,9 @@ func (l *ledger) add(lack condition.Lack, seconds float64) {
 // account counts the present state up to an elapsed time.
 func (w *watch) account(until float64) {
 	w.add(w.state.Lack, w.leadIn.counted(w.since, until))
+	if isFault(w.state.Lack) {
+		w.faultsInGaps += w.gaps.between(w.since, until, w.leadIn)
+	}
 	w.episodeBlind = w.episodeBlindUntil(until)
 	w.since = max(w.since, until)
 }
@@ -98,38 +100,6 @@ func (m *Monitor) reachPresent(w *watch) instant {
 	return m.now
 }
 
-// Miss reports that messages are missing between the latest one and the next.
-func (r *Robot) Miss(cause condition.Cause) {
-	if m := r.monitor; !slices.Contains(m.missed, cause) {
-		m.missed = append(m.missed, cause)
-	}
-}
-
-// accountMissed accounts for the messages that are missing in the seconds after the present.
-func (m *Monitor) accountMissed(seconds float64) {
-	if len(m.missed) == 0 {
-		return
-	}
-	for i := range m.watches {
-		m.watches[i].miss(m.missed, m.now.elapsed, seconds)
-	}
-	m.missed = m.missed[:0]
-}
-
-// miss makes a rule blind for the second half of an interval in which messages are missing.
-func (w *watch) miss(causes []condition.Cause, from, seconds float64) {
-	if w.rule == nil || len(causes) == 0 {
-		return
-	}
-	if !w.lateTicks {
-		w.account(from + seconds/2)
-		w.since = max(w.since, from+seconds)
-	}
-	for _, cause := range causes {
-		w.add(condition.Lack{Cause: cause}, max(seconds/2, minMissed)/float64(len(causes)))
-	}
-}
-
 // coverage sums up a condition over the robots that it selects.
 func (c *Criteria) coverage(i int, robots []*Robot, lengths lengths) Coverage {
 	var out Coverage
@@ -138,7 +108,8 @@ func (c *Criteria) coverage(i int, robots []*Robot, lengths lengths) Coverage {
 		if r.monitor.watches[i].probe == nil {
 			continue
 		}
-		blind, total := r.blindness(i, lengths.of(r))
+		own := r.blindness(i, lengths.of(r))
+		blind, total := own.blind, own.total
 		left := total
 		for _, l := range slices.SortedFunc(maps.Keys(blind), func(a, b condition.Lack) int {
 			return cmp.Or(cmp.Compare(blind[b], blind[a]), cmp.Compare(a.String(), b.String()))
@@ -158,9 +129,17 @@ func (c *Criteria) coverage(i int, robots []*Robot, lengths lengths) Coverage {
 	return out
 }
 
-// blindness returns the seconds for which a condition was blind, by cause, and the robot's
-// whole time. Clocks may differ, so a robot is compared with the run only by its length.
-func (r *Robot) blindness(i int, longest float64) (map[condition.Lack]float64, float64) {
+// robotTime divides one robot's time for one condition, in s.
+type robotTime struct {
+	total         float64
+	blind         map[condition.Lack]float64
+	missing       float64 // the part of total whose messages the recording lacks
+	missingFaults float64 // the part of that which blind has under the cause of a fault
+}
+
+// blindness returns a robot's time for a condition. Clocks may differ, so a robot is
+// compared with the run only by its length.
+func (r *Robot) blindness(i int, longest float64) robotTime {
 	m := r.monitor
 	w := m.watches[i]
 	w.blind = maps.Clone(w.blind)
@@ -178,6 +157,8 @@ func (r *Robot) blindness(i int, longest float64) (map[condition.Lack]float64, f
 	} else {
 		w.account(end)
 	}
+	own := robotTime{missing: m.gaps.between(0, end, &m.leadIn), missingFaults: w.faultsInGaps}
+	lacksEnd := slices.Contains(m.missed, condition.Lost)
 	isOutside := math.IsNaN(m.now.shown) || skipped > 0 && r.duration() == 0 && m.leadIn.isOpen
 	if isOutside && m.leadIn.isOpen { // its last reading is before the range, and does not stand in it
 		w.add(condition.Lack{Cause: condition.Silent}, total)
@@ -189,11 +170,21 @@ func (r *Robot) blindness(i int, longest float64) (map[condition.Lack]float64, f
 		} else if w.missing.Cause == condition.NoDevice {
 			absent = w.missing
 		}
-		w.add(absent, longest+last-total)
+		shortfall := max(0, longest+last-total)
+		w.add(absent, shortfall)
 		total = max(total, longest+last)
+		if lacksEnd {
+			own.missing += shortfall
+			own.missingFaults += shortfall
+		}
 	}
 	paused := min(w.stalled, max(0, m.lost))
-	return w.blind, total + paused
+	own.total = total + paused
+	own.blind = w.blind
+	if lacksEnd && isOutside {
+		own.missing = own.total
+	}
+	return own
 }
 
 // allowance returns how much shorter than the run, in s, a robot that sent all the time may be.

@@ -39,6 +39,8 @@ type Criteria struct {
 	tick        float64 // s
 	lateTicks   bool
 	measures    []compiledMeasure
+
+	excusesMissing bool
 }
 
 // Config says what is judged.
@@ -50,6 +52,8 @@ type Config struct {
 	MinCoverage *float64      // see Result.RequireCoverage
 	Tick        time.Duration // of the matcher's proximity settings; required
 	LateTicks   bool          // ticks may be tested long after their readings
+	// ExcusesMissing leaves the time of missing messages out of Result.Weakest.
+	ExcusesMissing bool
 }
 
 // Install compiles rules and measures, and installs them in a matcher. A wrong expression
@@ -60,6 +64,7 @@ func Install(m *subscribe.Matcher, config Config) (*Criteria, error) {
 		return nil, err
 	}
 	c.minCoverage = config.MinCoverage
+	c.excusesMissing = config.ExcusesMissing
 	c.tick = config.Tick.Seconds()
 	c.conditions = len(config.Conditions)
 	c.lateTicks = config.LateTicks

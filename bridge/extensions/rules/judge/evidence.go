@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-
-	"callboard/subscribe/condition"
 )
 
 // neverCoverage is the default coverage that a Never rule needs on each robot.
@@ -37,39 +35,27 @@ func (c *RobotCoverage) lowerTo(other RobotCoverage) {
 	}
 }
 
-// readableShare returns the share of one robot's time outside its gaps of lost or unreadable messages.
-// Those causes have half of each gap; see watch.miss.
-func (c Coverage) readableShare() float64 {
-	var blind, unreadable float64 // s
-	for _, b := range c.Blind {
-		blind += b.Seconds
-		if b.Code == condition.Unreadable || b.Code == condition.Lost {
-			unreadable += b.Seconds
-		}
-	}
-	if unreadable == 0 {
-		return 1
-	}
-	return 1 - (1-c.Share)*2*unreadable/blind
-}
-
-// weakestRobots returns a rule's Result.Weakest and Result.WeakestComplete.
-func (c *Criteria) weakestRobots(rule int, robots []*Robot, lengths lengths) (weakest, weakestComplete RobotCoverage) {
+// weakestRobot returns a rule's Result.Weakest.
+func (c *Criteria) weakestRobot(rule int, robots []*Robot, lengths lengths) (weakest RobotCoverage) {
 	for i, r := range robots {
 		if r.monitor.watches[rule].probe == nil {
 			continue
 		}
 		own := c.coverage(rule, robots[i:i+1], lengths)
-		share := math.Round((own.Share+own.Filling)*1e9) / 1e9
+		share := own.Share + own.Filling
+		if c.excusesMissing {
+			readable, hasMessages := r.blindness(rule, lengths.of(r)).readableShare()
+			if !hasMessages {
+				continue
+			}
+			share = readable
+		}
 		if own.Share == 0 { // a window that never filled has tested nothing
 			share = 0
 		}
-		weakest.lowerTo(RobotCoverage{Robot: r.name, Share: share})
-		if lacksEnd := slices.Contains(r.monitor.missed, condition.Lost); !lacksEnd {
-			weakestComplete.lowerTo(RobotCoverage{Robot: r.name, Share: share / max(share, own.readableShare(), minMissed)})
-		}
+		weakest.lowerTo(RobotCoverage{Robot: r.name, Share: math.Round(share*1e9) / 1e9})
 	}
-	return weakest, weakestComplete
+	return weakest
 }
 
 // RequireCoverage turns a pass into an error if any robot has less than the RequiredCoverage.

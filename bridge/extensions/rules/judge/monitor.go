@@ -91,6 +91,7 @@ func (m *Monitor) Adopt(c *Criteria) {
 		}
 		w.index = i
 		w.leadIn = &m.leadIn
+		w.gaps = &m.gaps
 		if i < len(c.rules) {
 			w.rule = &c.rules[i]
 		}

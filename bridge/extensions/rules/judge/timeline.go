@@ -37,6 +37,7 @@ type timeline struct {
 	arrival float64           // of the latest reading
 	lost    float64           // arrival time that the stamps of a simulation lack
 	missed  []condition.Cause // of messages, since the time last advanced
+	gaps    gaps
 }
 
 // longPause is the lack of a recorded robot that has no reading for more than input.LongPause.
@@ -115,6 +116,7 @@ func (m *Monitor) pass(seconds, arrivalSeconds float64) {
 	if seconds > input.LongPause {
 		m.pauseEnd = m.now.elapsed + seconds + input.MaxLag // each input needs time for its next reading
 	}
+	m.noteGap(seconds)
 	stalled := arrivalSeconds-seconds > input.MinTimeout/2
 	for i := range m.watches {
 		switch w := &m.watches[i]; {

@@ -33,8 +33,6 @@ type Result struct {
 	Reason   string    // of an Error or a Skip
 	Coverage Coverage
 	Weakest  RobotCoverage // of the selected robot that was tested least
-	// WeakestComplete is the same among the robots whose last messages no recorder has missed, in their readable time.
-	WeakestComplete RobotCoverage
 }
 
 // Verdict is the judgement of a run.
@@ -99,7 +97,7 @@ func (c *Criteria) robotVerdict(r *Robot) RobotVerdict {
 
 func (c *Criteria) result(i int, robots []*Robot, lengths lengths, end float64) Result {
 	r := Result{Rule: c.rules[i], Outcome: Pass, Coverage: c.coverage(i, robots, lengths)}
-	r.Weakest, r.WeakestComplete = c.weakestRobots(i, robots, lengths)
+	r.Weakest = c.weakestRobot(i, robots, lengths)
 	var failed *Failure
 	selected := false
 	for _, robot := range robots {

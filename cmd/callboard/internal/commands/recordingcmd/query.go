@@ -213,9 +213,6 @@ func (q *querier) search(ctx context.Context) error {
 	}
 	states.cutToRange(result.Verdict.Robots, q.query)
 	parts := q.judgedParts(s, result)
-	if q.allowDamaged && q.minCoverage == nil {
-		requireReadableCoverage(result, parts)
-	}
 	if damaged && q.judges {
 		if err := q.applyDamage(result, parts); err != nil {
 			return err
@@ -248,10 +245,10 @@ func (q *querier) search(ctx context.Context) error {
 // applyDamage corrects the verdicts of a run and its parts for what its files lack.
 func (q *querier) applyDamage(whole *search.Result, parts []judgedPart) error {
 	defer q.env.Progress("measuring", true, func(time.Duration) string { return "the damage" })()
-	err := whole.ApplyDamage(q.current.Sources, q.allowDamaged, q.judgeCoverage())
+	err := whole.ApplyDamage(q.current.Sources, q.allowDamaged, q.minCoverage)
 	for _, part := range parts {
 		if err == nil && part.Result != whole {
-			err = part.ApplyDamage(q.current.Sources, q.allowDamaged, q.judgeCoverage())
+			err = part.ApplyDamage(q.current.Sources, q.allowDamaged, q.minCoverage)
 		}
 	}
 	return err
@@ -265,9 +262,9 @@ func (q *querier) compile(ctx context.Context) (err error) {
 	}
 	m := q.scenario.Matching()
 	c := query.Config{
-		Subscriptions: q.asked, Rules: rules, MinCoverage: q.judgeCoverage(), Coverage: true, Annotate: q.scenario.Annotate,
+		Subscriptions: q.asked, Rules: rules, MinCoverage: q.minCoverage, Coverage: true, Annotate: q.scenario.Annotate,
 		Zones: m.Zones, ConditionLength: m.ConditionLength, HistoryMemory: m.HistoryMemory, Proximity: m.Proximity,
-		Spans: q.summary || q.episodes || q.plot != "",
+		Spans: q.summary || q.episodes || q.plot != "", ExcusesMissing: q.allowDamaged && q.minCoverage == nil,
 	}
 	c.From, c.RelativeFrom = splitPoint(q.from)
 	c.To, c.RelativeTo = splitPoint(q.to)

@@ -21,19 +21,3 @@ func refuseLosses(whole *search.Result, parts []judgedPart) {
 		search.RefuseLosses(&part.Verdict, slices.DeleteFunc(slices.Clone(whole.Losses), isOfAnotherPart))
 	}
 }
-
-// judgeCoverage returns the judge's minimum coverage. With --allow-damaged, the default one
-// depends on what is missing, so requireReadableCoverage applies it afterwards.
-func (q *querier) judgeCoverage() *float64 {
-	if q.allowDamaged && q.minCoverage == nil {
-		return new(0.0)
-	}
-	return q.minCoverage
-}
-
-func requireReadableCoverage(whole *search.Result, parts []judgedPart) {
-	whole.RequireReadableCoverage()
-	for _, part := range parts {
-		part.RequireReadableCoverage()
-	}
-}

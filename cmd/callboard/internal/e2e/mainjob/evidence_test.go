@@ -343,6 +343,41 @@ func TestAllowDamagedExcusesOnlyWhatIsMissing(t *testing.T) {
 	expectQuery(t, record(false), flags, `^1 error .* for b, below 90 %`)
 }
 
+// The robot's odometry goes on, so its laser alone decides the coverage. That sends for scannedTenths of the 300.
+func TestAllowDamagedExcusesNoDeadLaser(t *testing.T) {
+	record := func(scannedTenths int, isLostAfter func(tenths int) bool) []string {
+		p := newPartedRecording(t, "run.log", "cave/a")
+		base := p.bases[0]
+		laser := &player.Device{Addr: player.Addr{Robot: base.Addr.Robot, Interf: player.InterfaceLaser}, Robot: base.Robot, World: base.World}
+		p.event(0, recording.Record{Kind: recording.Down})
+		p.must(p.writer.Write(&recording.Record{Kind: recording.Up, Robot: base.Robot, World: base.World, Devices: []*player.Device{base, laser}}))
+		scan := &iface.LaserData{MinAngle: -1, MaxAngle: 1, Resolution: 1, MaxRange: 8, Ranges: []float32{2, 2, 2}, Intensity: []uint8{0, 0, 0}}
+		for tenths := 1; tenths <= 300; tenths++ {
+			p.step(0, tenths, 0)
+			if tenths <= scannedTenths {
+				header := player.Header{Addr: laser.Addr, Type: player.Data, Subtype: iface.DataLaserScan, Timestamp: float64(tenths) / 10}
+				p.event(0, recording.Record{Kind: recording.Data, Device: laser, Header: header, Payload: scan})
+			}
+			if isLostAfter(tenths) {
+				p.event(0, recording.Record{Kind: recording.Lost, Count: 1})
+			}
+		}
+		return p.end()
+	}
+	for name, isLostAfter := range map[string]func(int) bool{
+		"a last loss":     func(tenths int) bool { return tenths == 300 },
+		"frequent losses": func(tenths int) bool { return tenths%3 != 0 },
+	} {
+		t.Run(name, func(t *testing.T) {
+			for _, rule := range []string{"laser.min<1", `other("a",laser.min)<1`} {
+				flags := "--allow-damaged --never " + rule
+				expectQuery(t, record(300, isLostAfter), flags, `^0 pass`)
+				expectQuery(t, record(195, isLostAfter), flags, `^1 error .*its coverage is 6[5-8](\.\d+)? % for a, below 90 %`)
+			}
+		})
+	}
+}
+
 func TestEmptyLastPartWithARobotThatNeverAnswered(t *testing.T) {
 	p := newPartedRecording(t, "run.log", "cave/a")
 	absent := recording.Record{Kind: recording.Lost, Cause: recording.NoAnswer, Robot: "b"}

@@ -1,0 +1,85 @@
+package judge
+
+import (
+	"slices"
+	"sort"
+
+	"callboard/subscribe/condition"
+)
+
+// minMissed is the least time, in s, that missing messages count for, so that rounding cannot hide them.
+const minMissed = 0.001
+
+// gaps are the intervals between a robot's messages in which others are missing, oldest first.
+type gaps []elapsedSpan
+
+// between returns the seconds of gaps between two elapsed times that are in the range.
+func (g gaps) between(start, end float64, l *leadIn) (seconds float64) {
+	first := sort.Search(len(g), func(i int) bool { return g[i].end > start })
+	for _, gap := range g[first:] {
+		if gap.start >= end {
+			break
+		}
+		seconds += l.counted(max(start, gap.start), min(end, gap.end))
+	}
+	return seconds
+}
+
+// Miss reports that messages are missing between the latest one and the next.
+func (r *Robot) Miss(cause condition.Cause) {
+	if m := r.monitor; !slices.Contains(m.missed, cause) {
+		m.missed = append(m.missed, cause)
+	}
+}
+
+// noteGap precedes the accounting of the seconds after the present.
+func (m *Monitor) noteGap(seconds float64) {
+	if len(m.missed) > 0 && seconds > 0 {
+		m.gaps = append(m.gaps, elapsedSpan{m.now.elapsed, m.now.elapsed + seconds})
+	}
+}
+
+// accountMissed accounts for the messages that are missing in the seconds after the present.
+func (m *Monitor) accountMissed(seconds float64) {
+	if len(m.missed) == 0 {
+		return
+	}
+	for i := range m.watches {
+		m.watches[i].miss(m.missed, m.now.elapsed, seconds)
+	}
+	m.missed = m.missed[:0]
+}
+
+// miss makes a rule blind for the second half of an interval in which messages are missing.
+func (w *watch) miss(causes []condition.Cause, from, seconds float64) {
+	if w.rule == nil || len(causes) == 0 {
+		return
+	}
+	if !w.lateTicks {
+		w.account(from + seconds/2)
+		w.since = max(w.since, from+seconds)
+	}
+	for _, cause := range causes {
+		w.add(condition.Lack{Cause: cause}, max(seconds/2, minMissed)/float64(len(causes)))
+	}
+}
+
+// isFault reports whether a lack is due to the robot or the condition, unlike missing messages or a filling window.
+func isFault(lack condition.Lack) bool {
+	return lack.Cause != "" && lack.Cause != condition.Lost && lack.Cause != condition.Unreadable && !lack.IsFilling()
+}
+
+// readableShare returns the share without a fault of the time whose messages the recording has. It reports false if there is none.
+func (t robotTime) readableShare() (float64, bool) {
+	readable := round(t.total - t.missing)
+	if readable <= 0 {
+		return 0, false
+	}
+	faults := -t.missingFaults
+	for lack, seconds := range t.blind {
+		if isFault(lack) {
+			faults += seconds
+		}
+	}
+	return min(1, max(0, 1-round(faults)/readable)), true
+}
