@@ -48,7 +48,7 @@ type Broker interface {
 
 // Ending says how a connection has ended, beside that it has.
 type Ending struct {
-	Closed  bool // the client has closed it by a close frame
+	Closed  bool // the client has closed it by a close frame, and not because it had failed
 	Goodbye bool // and said that it does not come back: its session ends
 }
 

@@ -106,6 +106,8 @@ func (b *fakeBroker) Task(_ context.Context, conn uint64, m any) error {
 func (b *fakeBroker) Disconnect(conn uint64, how clientapi.Ending) {
 	if how.Goodbye {
 		b.note("disconnect %d goodbye", conn)
+	} else if how.Closed {
+		b.note("disconnect %d closed", conn)
 	} else {
 		b.note("disconnect %d", conn)
 	}

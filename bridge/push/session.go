@@ -67,6 +67,7 @@ type session struct {
 	taken      int64            // what the client had taken when nothing else was heard of it in time
 	doubted    bool             // that is known: it was not heard of since
 	goodbye    bool             // the client has said that it does not come back
+	hasGivenUp bool             // the client's close frame says that the connection has failed
 	isOrderly  bool             // the client has sent a normal close frame, and has not given up
 	lastLarge  uint8            // its last large message had less than 2 to the power of so many bytes
 	owed       owed
@@ -104,7 +105,8 @@ func (s *session) serve(ctx context.Context, dialect clientapi.Dialect) {
 	})
 	s.ws.SetCloseHandler(func(status int, reason string) error {
 		isNormal := status == websocket.CloseNormalClosure || status == websocket.CloseNoStatusReceived
-		s.isOrderly = isNormal && reason != protocol.GivenUp
+		s.hasGivenUp = reason == protocol.GivenUp
+		s.isOrderly = isNormal && !s.hasGivenUp
 		return nil
 	})
 	s.raw.late, s.raw.renew = s.late, s.renew
@@ -210,7 +212,7 @@ func (s *session) end() {
 	if s.hello.Load() {
 		s.logConnection("client disconnected", end.reason != byClient, "reason", end.reason)
 	}
-	s.server.config.Broker.Disconnect(s.conn, clientapi.Ending{Closed: end.reason == byClient, Goodbye: s.goodbye})
+	s.server.config.Broker.Disconnect(s.conn, clientapi.Ending{Closed: end.reason == byClient && !s.hasGivenUp, Goodbye: s.goodbye})
 	s.server.metrics.sessions.Dec()
 	s.server.remove(s)
 }

@@ -403,7 +403,13 @@ func TestGoodbye(t *testing.T) {
 		status int
 		reason string
 		want   string
-	}{{1000, "goodbye", "disconnect 1 goodbye"}, {1000, "", "disconnect 1"}, {1000, "good", "disconnect 1"}, {1001, "goodbye", "disconnect 1"}} {
+	}{
+		{1000, "goodbye", "disconnect 1 goodbye"},
+		{1000, "", "disconnect 1 closed"},
+		{1000, "good", "disconnect 1 closed"},
+		{1001, "goodbye", "disconnect 1 closed"},
+		{1000, protocol.GivenUp, "disconnect 1"}, // the connection has failed, and the client may lack its last messages
+	} {
 		s := start(t, Config{})
 		c := s.greeted(t)
 		if err := c.WriteControl(websocket.CloseMessage, websocket.FormatCloseMessage(tt.status, tt.reason), time.Now().Add(patience)); err != nil {

@@ -102,7 +102,7 @@ type Ack struct {
 type Disconnected struct {
 	Conn    Conn
 	Goodbye bool // the client has said that it does not come back: its session ends
-	Closed  bool // by a close frame: servers of tasks give back what they have in hand
+	Closed  bool // by the client, on purpose: servers of tasks give back what they have in hand
 }
 
 // Advertise registers a robot that this broker reads, or what is newly known
