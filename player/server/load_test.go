@@ -187,7 +187,7 @@ func TestSilentClientsGiveWay(t *testing.T) {
 	})
 }
 
-func TestAClientThatOpensADeviceDoesNotGiveWay(t *testing.T) {
+func TestAClientThatOpensADeviceIsNotEvicted(t *testing.T) {
 	limit := connlimit.New(connlimit.Limits{Connections: 1, Reserve: 1})
 	inBubble(t, func(cfg *server.Config) { cfg.Limit = limit }, func(t *testing.T, r *rig) {
 		r.client().open(position)

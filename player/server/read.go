@@ -54,7 +54,7 @@ func (c *conn) dispatch(h player.Header, r *bufio.Reader) error {
 }
 
 // heard tells the listener's limit of a client that has just sent something: it
-// gives way to new ones only if it has no device open, and after those that
+// is evicted for new ones only if it has no device open, and after those that
 // have been silent for longer.
 func (c *conn) heard() {
 	if c.nc != nil && len(c.subs) == 0 {
@@ -63,7 +63,7 @@ func (c *conn) heard() {
 }
 
 // markBusy comes before a device is opened, so that a client which has seen the
-// acknowledgement does not give way. A Session has no connection.
+// acknowledgement is not evicted. A Session has no connection.
 func (c *conn) markBusy() {
 	if c.nc != nil {
 		c.nc.Busy()

@@ -166,7 +166,7 @@ func (c *conn) dev(h player.Header, req iface.DeviceReq) {
 		if !c.close(dev) {
 			answer.Access = player.AccessError
 		}
-		c.heard() // A client that sees the acknowledgement can give way at once.
+		c.heard() // A client that sees the acknowledgement can be evicted at once.
 		c.reply(h, player.Ack, answer)
 	default:
 		answer.Access = player.AccessError
