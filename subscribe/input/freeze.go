@@ -1,9 +1,6 @@
 package input
 
-import (
-	"math"
-	"slices"
-)
+import "math"
 
 // A freeze of a real robot's clock is taken out of the running time. A late input with another clock
 // would then seem to catch up, so that time counts as an input's delay until its own stamps show the freeze.
@@ -102,11 +99,10 @@ func (r *Record) repeatsFrozenStamp(in *Input, stamp float64) bool {
 	return r.Server == RealServer && !r.Echoing && isFarBehind && in.hasLower && stamp == in.lower
 }
 
-// frozenAge returns how old a new reading may be if it has the frozen stamp, and a step back is pending.
-// The step's size is too inexact to show that the reading was taken during the freeze.
+// frozenAge returns how old a new reading may be if it has the frozen stamp. Its lag cannot
+// show that, because a step of the frozen clock may hide the freeze.
 func (r *Record) frozenAge(in *Input, at moment) float64 {
-	isStepBack := func(s clockStep) bool { return s.seconds > 0 }
-	if r.Server != RealServer || in.stamp != r.frozenClock || !slices.ContainsFunc(r.pending(in), isStepBack) {
+	if r.Server != RealServer || r.frozenClock == 0 || in.stamp != r.frozenClock {
 		return 0
 	}
 	return at.arrival - r.frozenSince

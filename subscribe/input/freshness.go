@@ -176,7 +176,7 @@ func (r *Record) shareDelay(in *Input) {
 	}
 	for _, other := range r.inputs {
 		isSameStep := math.Abs(other.stamp-in.stamp) <= suspectDelay+rounding
-		isOvertaken := in.lagCount > 1 && r.now.running-other.running.arrived > MinTimeout // any slower clock reaches a silent input's stamp
+		isOvertaken := in.lagCount > 1 && r.now.running-other.running.advanced > MinTimeout // any slower clock reaches a silent or frozen input's stamp
 		if isSameStep && !isOvertaken && other.lagCount > 0 && !r.precedesRestart(other) && !other.Sparse && other.Period().Seconds() <= maxQuickPeriod {
 			in.usualLag = min(in.usualLag, other.usualLag+suspectDelay)
 		}

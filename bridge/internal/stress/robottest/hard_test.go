@@ -212,6 +212,24 @@ func TestBriefFaultsBetweenSupplies(t *testing.T) {
 	}
 }
 
+// TestStepCancelsAFreeze: a late scan with the stepped stamp arrives just when that stamp would be due.
+func TestStepCancelsAFreeze(t *testing.T) {
+	const clocksKind = 1
+	if _, err := run(draw(kinds[clocksKind], 1861790476450), nil); err != nil {
+		t.Error(err)
+	}
+}
+
+// TestNewDevicesPassAFrozenStamp: after a restart, a scanner whose clock is ahead freezes, and the other devices reach its stamp.
+func TestNewDevicesPassAFrozenStamp(t *testing.T) {
+	const ownClocks, gatewayOwnClocks = 8, 10
+	for _, k := range []kind{kinds[ownClocks], kinds[gatewayOwnClocks]} {
+		if _, err := run(draw(k, 1861790476711), nil); err != nil {
+			t.Errorf("%s: %v", k.name, err)
+		}
+	}
+}
+
 // TestGapOutlastsAStandingClock: a step forward is a gap in a subscriber's window, which ends only by advancing stamps.
 func TestGapOutlastsAStandingClock(t *testing.T) {
 	const clocksKind, buttonsKind = 1, 4
