@@ -108,7 +108,7 @@ func (c *Criteria) coverage(i int, robots []*Robot, lengths lengths) Coverage {
 		if r.monitor.watches[i].probe == nil {
 			continue
 		}
-		own := r.blindness(i, lengths.of(r))
+		own := r.blindness(i, lengths)
 		blind, total := own.blind, own.total
 		left := total
 		for _, l := range slices.SortedFunc(maps.Keys(blind), func(a, b condition.Lack) int {
@@ -139,7 +139,8 @@ type robotTime struct {
 
 // blindness returns a robot's time for a condition. Clocks may differ, so a robot is
 // compared with the run only by its length.
-func (r *Robot) blindness(i int, longest float64) robotTime {
+func (r *Robot) blindness(i int, lengths lengths) robotTime {
+	longest := lengths.of(r)
 	m := r.monitor
 	w := m.watches[i]
 	w.blind = maps.Clone(w.blind)
@@ -158,7 +159,6 @@ func (r *Robot) blindness(i int, longest float64) robotTime {
 		w.account(end)
 	}
 	own := robotTime{missing: m.gaps.between(0, end, &m.leadIn), missingFaults: w.faultsInGaps}
-	lacksEnd := slices.Contains(m.missed, condition.Lost)
 	isOutside := math.IsNaN(m.now.shown) || skipped > 0 && r.duration() == 0 && m.leadIn.isOpen
 	if isOutside && m.leadIn.isOpen { // its last reading is before the range, and does not stand in it
 		w.add(condition.Lack{Cause: condition.Silent}, total)
@@ -173,15 +173,14 @@ func (r *Robot) blindness(i int, longest float64) robotTime {
 		shortfall := max(0, longest+last-total)
 		w.add(absent, shortfall)
 		total = max(total, longest+last)
-		if lacksEnd {
-			own.missing += shortfall
-			own.missingFaults += shortfall
-		}
+		missingEnd := min(shortfall, lengths.missingEnd(r))
+		own.missing += missingEnd
+		own.missingFaults += missingEnd
 	}
 	paused := min(w.stalled, max(0, m.lost))
 	own.total = total + paused
 	own.blind = w.blind
-	if lacksEnd && isOutside {
+	if r.presence.lacksEnd && isOutside {
 		own.missing = own.total
 	}
 	return own

@@ -44,7 +44,7 @@ func (c *Criteria) weakestRobot(rule int, robots []*Robot, lengths lengths) (wea
 		own := c.coverage(rule, robots[i:i+1], lengths)
 		share := own.Share + own.Filling
 		if c.excusesMissing {
-			readable, hasMessages := r.blindness(rule, lengths.of(r)).readableShare()
+			readable, hasMessages := r.blindness(rule, lengths).readableShare()
 			if !hasMessages {
 				continue
 			}

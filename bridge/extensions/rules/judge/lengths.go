@@ -27,6 +27,7 @@ type stay struct {
 	Place
 	start, end                float64 // of Robot.duration; see Robot.stays
 	firstArrival, lastArrival float64 // 0 if unknown
+	lacksEnd                  bool    // see MissEnd
 }
 
 // cutoff is the last reading time that is judged in a world, and the length of the judged part, in s.

@@ -17,10 +17,11 @@ type gaps []elapsedSpan
 func (g gaps) between(start, end float64, l *leadIn) (seconds float64) {
 	first := sort.Search(len(g), func(i int) bool { return g[i].end > start })
 	for _, gap := range g[first:] {
-		if gap.start >= end {
+		from := max(start, gap.start)
+		if from >= end {
 			break
 		}
-		seconds += l.counted(max(start, gap.start), min(end, gap.end))
+		seconds += l.counted(from, min(end, gap.end))
 	}
 	return seconds
 }
@@ -30,6 +31,18 @@ func (r *Robot) Miss(cause condition.Cause) {
 	if m := r.monitor; !slices.Contains(m.missed, cause) {
 		m.missed = append(m.missed, cause)
 	}
+}
+
+// MissEnd reports that the recorder stopped waiting for the robot's last messages.
+func MissEnd(r *Robot) { r.presence.lacksEnd = true }
+
+// missingEnd returns the seconds by which the trial whose end a robot lacks is longer than its part in it.
+func (l lengths) missingEnd(r *Robot) float64 {
+	present := r.presence.stay
+	if !present.lacksEnd {
+		return 0
+	}
+	return max(0, l.byPlace[present.Place]-(r.duration()-present.start))
 }
 
 // noteGap precedes the accounting of the seconds after the present.

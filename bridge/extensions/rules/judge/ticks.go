@@ -124,6 +124,7 @@ func (m *Monitor) observeTick(a *view.Arrival) {
 		}
 		if !w.limits() && !w.ticked && at.elapsed <= 2*m.criteria.tick { // the first tick stands for the time before it
 			w.blind = nil
+			w.faultsInGaps = 0
 			w.state.Lack = w.lack()
 			w.since = 0
 			w.reported = false

@@ -343,6 +343,27 @@ func TestAllowDamagedExcusesOnlyWhatIsMissing(t *testing.T) {
 	expectQuery(t, record(false), flags, `^1 error .* for b, below 90 %`)
 }
 
+func TestALastLossExcusesNoLateStart(t *testing.T) {
+	p := newPartedRecording(t, "run.log", "cave/a", "cave/b")
+	for tenths := 1; tenths <= 250; tenths++ {
+		p.step(0, tenths, 0)
+	}
+	p.steps(251, 300, 0)
+	p.event(1, recording.Record{Kind: recording.Lost, Count: 1})
+	expectQuery(t, p.end(), "--never position.x>1 --allow-damaged", `^1 error .* for b, below 90 %`)
+}
+
+func TestAllowDamagedExcusesGapsOfAnyLength(t *testing.T) {
+	for gap := 2; gap <= 12; gap++ { // tenths of a second, around the timeout
+		p := newPartedRecording(t, "run.log", "cave/a")
+		for first := 1; first < 300; first += 10 + gap {
+			p.steps(first, first+10, 0)
+			p.event(0, recording.Record{Kind: recording.Lost, Count: uint64(gap - 1)})
+		}
+		expectQuery(t, p.end(), "--never position.x>1 --allow-damaged", `^0 pass`)
+	}
+}
+
 // The robot's odometry goes on, so its laser alone decides the coverage. That sends for scannedTenths of the 300.
 func TestAllowDamagedExcusesNoDeadLaser(t *testing.T) {
 	record := func(scannedTenths int, isLostAfter func(tenths int) bool) []string {
