@@ -104,8 +104,8 @@ func driverIn(h player.Header, body []byte) string {
 func (s *session) noteStageClock(h player.Header) {
 	before := s.stage.clock
 	switch {
-	case h.Type == player.Data:
-		s.stage.clock = max(before, h.Timestamp)
+	case h.Type == player.Data && h.Timestamp > before:
+		s.stage.clock = h.Timestamp
 	case h.Type == player.Ack && h.Interf == player.InterfacePlayer:
 		s.stage.clock = h.Timestamp
 	}

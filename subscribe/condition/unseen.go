@@ -19,8 +19,8 @@ type unseenCheck struct {
 	isUnseen bool
 }
 
-// isBeamNeed reports whether a need is for valid beams in the present readings, and not in a window's.
-func isBeamNeed(n Need) bool { return n.IsScan() && !n.sampled }
+// isForBeams reports whether a need is for valid beams in the present readings, and not in a window's.
+func (n *Need) isForBeams() bool { return n.IsScan() && !n.sampled }
 
 // ReadsUnseen reports whether the program reads an unseen sector. The Env must have its readings.
 // An index cannot then decide the condition.
@@ -49,7 +49,7 @@ func (p *Program) hasUnseenNeed(e *Env) bool {
 	return isUnseen
 }
 
-func (e *Env) isUnseen(n *Need) bool { return isBeamNeed(*n) && n.IsUnseen(e.stateOf(n)) }
+func (e *Env) isUnseen(n *Need) bool { return n.isForBeams() && n.IsUnseen(e.stateOf(n)) }
 
 // overlooksUnseen reports whether a single term or number reads an unseen sector without accounting for
 // its beams. One that reads laser.invalid accounts for those of the laser.
@@ -125,7 +125,7 @@ func (p *Program) sampleAssuming(m *Machine, e *Env, a view.Assumption) (float64
 	stamp := e.stamp
 	needs := p.Needs()
 	for i := range needs {
-		if e.isUnseen(&needs[i]) || a == view.AllBlocked && isBeamNeed(needs[i]) {
+		if e.isUnseen(&needs[i]) || a == view.AllBlocked && needs[i].isForBeams() {
 			e.assume(&needs[i], a)
 		}
 	}

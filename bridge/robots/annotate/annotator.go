@@ -200,7 +200,7 @@ func (a *Annotator) Message(h player.Header, payload any) {
 		if a.gateway == nil {
 			a.followStall(h, state)
 		}
-		if a.HasOldStall(h.Addr) {
+		if state.Stall != 0 && a.HasOldStall(h.Addr) {
 			state.Stall = 0
 			clearStall(a.raw)
 		}

@@ -49,6 +49,9 @@ func (a *Annotator) followTrial(h player.Header) {
 		return
 	}
 	highest := a.LatestStamp()
+	if h.Timestamp == highest && *wanted == a.trial.applied { // as for all but the first reading of a step
+		return
+	}
 	d := a.devices[key(h.Addr)]
 	isOnSimulatedClock := d != nil && (h.Interf == player.InterfacePosition2D || simulated(d.Device))
 	if isOnSimulatedClock && (h.Timestamp > highest || h.Timestamp < highest-otherClock) {

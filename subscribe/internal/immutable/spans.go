@@ -246,7 +246,10 @@ func appendAt[T any](n *spanNode[T], dst []T, x float64) []T {
 		keys := n.keys // read once: the compiler would read both slices again after each append
 		items := n.items[:len(keys)]
 		for i := range keys {
-			if k := &keys[i]; k.Lo <= x && x <= k.Hi {
+			if keys[i].Lo > x { // so is that of each later key
+				break
+			}
+			if x <= keys[i].Hi {
 				dst = append(dst, items[i])
 			}
 		}
