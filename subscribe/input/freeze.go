@@ -1,6 +1,9 @@
 package input
 
-import "math"
+import (
+	"math"
+	"slices"
+)
 
 // A freeze of a real robot's clock is taken out of the running time. A late input with another clock
 // would then seem to catch up, so that time counts as an input's delay until its own stamps show the freeze.
@@ -11,6 +14,7 @@ type freeze struct {
 	repliedSince float64 // arrival time of the first reply with that clock
 	frozenClock  float64 // at the latest freeze
 	frozenSince  float64 // arrival time of the first reply with that clock
+	mayRecur     bool    // the clock has gone back since, and may pass frozenClock again
 }
 
 // ownFreeze is an input's part in it.
@@ -29,8 +33,10 @@ func (r *Record) noteFreeze(serverClock float64) {
 	}
 	isFrozen := serverClock > 0 && r.now.arrival-r.repliedSince > MinTimeout/2
 	if !isFrozen {
+		r.mayRecur = r.mayRecur || serverClock < r.frozenClock
 		return
 	}
+	r.mayRecur = false
 	r.frozenClock = serverClock
 	r.frozenSince = r.repliedSince
 	for _, in := range r.inputs {
@@ -103,6 +109,10 @@ func (r *Record) repeatsFrozenStamp(in *Input, stamp float64) bool {
 // show that, because a step of the frozen clock may hide the freeze.
 func (r *Record) frozenAge(in *Input, at moment) float64 {
 	if r.Server != RealServer || r.frozenClock == 0 || in.stamp != r.frozenClock {
+		return 0
+	}
+	isStepBack := func(s clockStep) bool { return s.seconds > 0 }
+	if r.mayRecur && !slices.ContainsFunc(r.pending(in), isStepBack) {
 		return 0
 	}
 	return at.arrival - r.frozenSince

@@ -192,3 +192,28 @@ func TestSensorsStayCurrentBesideACoarseClock(t *testing.T) {
 		}
 	}
 }
+
+// A simulation with a fixed time step reaches the stamp of its pause again after a reset.
+func TestStampOfAnEarlierPauseIsCurrent(t *testing.T) {
+	const pauseFrom, pauseTo = 120, 170 // tenths of a second
+	record := input.Record{Live: true, Server: input.RealServer, MayRunAtAnyRate: true}
+	scanner := &input.Input{Name: "scanner", Ranges: true}
+	record.Add(scanner)
+	for tenth := 1; tenth < pauseTo+2*pauseFrom; tenth++ {
+		now := 100 + float64(tenth)/10
+		clock := float64(min(tenth, pauseFrom)) / 10
+		if tenth > pauseTo {
+			clock = float64(tenth-pauseTo) / 10
+		}
+		if tenth <= pauseFrom || tenth > pauseTo {
+			record.Take(scanner, clock, now)
+		}
+		record.Advance(now + 0.02)
+		if record.WantsRoundTrip() {
+			record.RoundTrip(now+0.02, clock)
+		}
+		if tenth > pauseTo+20 && !record.Expiry(scanner, input.Need{}).Current() {
+			t.Errorf("the scan of %g s is not current", clock)
+		}
+	}
+}
