@@ -297,13 +297,6 @@ func (r *Robot) Miss(cause condition.Cause) {
 	}
 }
 
-// MissEnd notes that the recorder stopped waiting for the robot's last messages.
-func (r *Robot) MissEnd() {
-	if !r.outside {
-		judge.MissEnd(r.judged)
-	}
-}
-
 // resume counts the messages missing before one with this time, unless they are out of range.
 func (r *Robot) resume(time float64) {
 	if r.query.absolute.contains(time) { // unlike relative bounds, these can cut worlds unequally

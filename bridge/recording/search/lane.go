@@ -72,9 +72,6 @@ func (r *record) test() {
 		r.robot.Down()
 	case lost:
 		r.robot.Miss(condition.Lost)
-		if r.isEnd {
-			r.robot.MissEnd()
-		}
 	case unreadable:
 		r.robot.Miss(condition.Unreadable)
 	case end:

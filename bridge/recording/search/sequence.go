@@ -20,7 +20,6 @@ type record struct {
 	robot   *robot
 	kind    kind
 	subtype uint8
-	isEnd   bool    // the lost messages are the robot's last
 	time    float64 // s
 	arrival float64 // s; 0 unless it is recorded and the query or a Tap uses it
 	count   uint64  // of lost messages
@@ -106,7 +105,6 @@ func (s *Search) take(f *file, rec *recording.Record, p *problem.Problem) {
 		out.kind = down
 	case recording.Lost:
 		out.kind, out.count = lost, rec.Count
-		out.isEnd = rec.Cause == recording.UnconfirmedEnd
 	default:
 		out.time, out.subtype, out.payload = rec.Header.Timestamp, rec.Header.Subtype, rec.Payload
 		if !rec.Logged.IsZero() {

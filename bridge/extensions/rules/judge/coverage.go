@@ -173,14 +173,16 @@ func (r *Robot) blindness(i int, lengths lengths) robotTime {
 		shortfall := max(0, longest+last-total)
 		w.add(absent, shortfall)
 		total = max(total, longest+last)
-		missingEnd := min(shortfall, lengths.missingEnd(r))
-		own.missing += missingEnd
-		own.missingFaults += missingEnd
+		if m.lacksEnd() {
+			missingEnd := min(shortfall, lengths.timeAfter(r))
+			own.missing += missingEnd
+			own.missingFaults += missingEnd
+		}
 	}
 	paused := min(w.stalled, max(0, m.lost))
 	own.total = total + paused
 	own.blind = w.blind
-	if r.presence.lacksEnd && isOutside {
+	if m.lacksEnd() && isOutside {
 		own.missing = own.total
 	}
 	return own

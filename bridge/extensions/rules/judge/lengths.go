@@ -27,7 +27,6 @@ type stay struct {
 	Place
 	start, end                float64 // of Robot.duration; see Robot.stays
 	firstArrival, lastArrival float64 // 0 if unknown
-	lacksEnd                  bool    // see MissEnd
 }
 
 // cutoff is the last reading time that is judged in a world, and the length of the judged part, in s.
@@ -133,6 +132,8 @@ func (l length) including(s stay) length {
 type lengths struct {
 	byPlace map[Place]float64
 	longest float64
+
+	firstStamps map[Place]float64 // the earliest firstStamp
 }
 
 // of returns the seconds for which a robot would have sent, had it been there for all of its trials.
@@ -152,7 +153,12 @@ func runLengths(robots []*Robot) lengths {
 	byPlace := map[Place]length{}
 	absences := map[string]*Absence{} // by world
 	missing := map[Place]float64{}
+	firstStamps := map[Place]float64{}
 	for _, r := range robots {
+		earliest, isKnown := firstStamps[r.presence.Place]
+		if stamp := firstStamp(r); !math.IsNaN(stamp) && (!isKnown || stamp < earliest) {
+			firstStamps[r.presence.Place] = stamp
+		}
 		for p, seconds := range r.presence.missing {
 			missing[p] = max(missing[p], seconds)
 		}
@@ -167,7 +173,7 @@ func runLengths(robots []*Robot) lengths {
 			byPlace[s.Place] = byPlace[s.Place].including(s)
 		}
 	}
-	all := lengths{byPlace: map[Place]float64{}}
+	all := lengths{byPlace: map[Place]float64{}, firstStamps: firstStamps}
 	for p, own := range byPlace {
 		whole := byTrial[p.Trial]
 		all.longest = max(all.longest, whole.reading)

@@ -5,6 +5,7 @@ import (
 	"sort"
 
 	"callboard/subscribe/condition"
+	"callboard/subscribe/input"
 )
 
 // minMissed is the least time, in s, that missing messages count for, so that rounding cannot hide them.
@@ -33,16 +34,23 @@ func (r *Robot) Miss(cause condition.Cause) {
 	}
 }
 
-// MissEnd reports that the recorder stopped waiting for the robot's last messages.
-func MissEnd(r *Robot) { r.presence.lacksEnd = true }
+// lacksEnd reports whether a recorder has lost messages of a connected robot after its last one.
+func (m *Monitor) lacksEnd() bool { return m.up && slices.Contains(m.missed, condition.Lost) }
 
-// missingEnd returns the seconds by which the trial whose end a robot lacks is longer than its part in it.
-func (l lengths) missingEnd(r *Robot) float64 {
+// firstStamp returns the reading time in s at which a robot began its present trial, or NaN.
+func firstStamp(r *Robot) float64 {
+	return r.monitor.now.shown - (r.duration() - r.presence.start)
+}
+
+// timeAfter returns the seconds for which a robot's present trial goes on after its last message.
+func (l lengths) timeAfter(r *Robot) float64 {
 	present := r.presence.stay
-	if !present.lacksEnd {
-		return 0
+	shortfall := l.byPlace[present.Place] - (r.duration() - present.start)
+	lateStart := firstStamp(r) - l.firstStamps[present.Place]
+	if hasWorldClock := lateStart <= shortfall+input.MaxLag; hasWorldClock {
+		shortfall -= lateStart
 	}
-	return max(0, l.byPlace[present.Place]-(r.duration()-present.start))
+	return max(0, shortfall)
 }
 
 // noteGap precedes the accounting of the seconds after the present.

@@ -343,14 +343,35 @@ func TestAllowDamagedExcusesOnlyWhatIsMissing(t *testing.T) {
 	expectQuery(t, record(false), flags, `^1 error .* for b, below 90 %`)
 }
 
-func TestALastLossExcusesNoLateStart(t *testing.T) {
-	p := newPartedRecording(t, "run.log", "cave/a", "cave/b")
-	for tenths := 1; tenths <= 250; tenths++ {
-		p.step(0, tenths, 0)
+func TestALastLossExcusesOnlyTheEnd(t *testing.T) {
+	const refusal = `^1 error .* for b, below 90 %`
+	for name, c := range map[string]struct {
+		first, last int // tenths of a second, of b's messages
+		isDown      bool
+		want        string
+	}{
+		"an early end":       {1, 200, false, `^0 pass`},
+		"a late start":       {251, 300, false, refusal},
+		"both":               {101, 200, false, refusal},
+		"after a disconnect": {1, 10, true, refusal},
+	} {
+		t.Run(name, func(t *testing.T) {
+			for _, loss := range []recording.Record{{Kind: recording.Lost, Count: 100}, {Kind: recording.Lost, Cause: recording.UnconfirmedEnd}} {
+				p := newPartedRecording(t, "run.log", "cave/a", "cave/b")
+				for tenths := 1; tenths <= 300; tenths++ {
+					p.step(0, tenths, 0)
+					if c.first <= tenths && tenths <= c.last {
+						p.step(1, tenths, 0)
+					}
+					if c.isDown && tenths == c.last {
+						p.event(1, recording.Record{Kind: recording.Down})
+					}
+				}
+				p.event(1, loss)
+				expectQuery(t, p.end(), "--never position.x>1 --allow-damaged", c.want)
+			}
+		})
 	}
-	p.steps(251, 300, 0)
-	p.event(1, recording.Record{Kind: recording.Lost, Count: 1})
-	expectQuery(t, p.end(), "--never position.x>1 --allow-damaged", `^1 error .* for b, below 90 %`)
 }
 
 func TestAllowDamagedExcusesGapsOfAnyLength(t *testing.T) {
