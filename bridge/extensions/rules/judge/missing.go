@@ -1,6 +1,7 @@
 package judge
 
 import (
+	"math"
 	"slices"
 	"sort"
 
@@ -34,12 +35,17 @@ func (r *Robot) Miss(cause condition.Cause) {
 	}
 }
 
-// lacksEnd reports whether a recorder has lost messages of a connected robot after its last one.
-func (m *Monitor) lacksEnd() bool { return m.up && slices.Contains(m.missed, condition.Lost) }
+// lacksEnd reports whether a recorder has lost messages of the robot after its last one. The robot may
+// be away, because a cut link to its broker looks the same.
+func (m *Monitor) lacksEnd() bool { return slices.Contains(m.missed, condition.Lost) }
 
-// firstStamp returns the reading time in s at which a robot began its present trial, or NaN.
+// firstStamp returns the reading time in s at which a robot began its present trial, or NaN if it has no time there.
 func firstStamp(r *Robot) float64 {
-	return r.monitor.now.shown - (r.duration() - r.presence.start)
+	seconds := r.duration() - r.presence.start
+	if seconds <= 0 {
+		return math.NaN()
+	}
+	return r.monitor.now.shown - seconds
 }
 
 // timeAfter returns the seconds for which a robot's present trial goes on after its last message.

@@ -350,10 +350,10 @@ func TestALastLossExcusesOnlyTheEnd(t *testing.T) {
 		isDown      bool
 		want        string
 	}{
-		"an early end":       {1, 200, false, `^0 pass`},
-		"a late start":       {251, 300, false, refusal},
-		"both":               {101, 200, false, refusal},
-		"after a disconnect": {1, 10, true, refusal},
+		"an early end": {1, 200, false, `^0 pass`},
+		"a late start": {251, 300, false, refusal},
+		"both":         {101, 200, false, refusal},
+		"a cut link":   {1, 200, true, `^0 pass`},
 	} {
 		t.Run(name, func(t *testing.T) {
 			for _, loss := range []recording.Record{{Kind: recording.Lost, Count: 100}, {Kind: recording.Lost, Cause: recording.UnconfirmedEnd}} {
@@ -372,6 +372,33 @@ func TestALastLossExcusesOnlyTheEnd(t *testing.T) {
 			}
 		})
 	}
+}
+
+// Robot c ends before the range, so it does not show that b began late.
+func TestALastLossExcusesTheEndOfARange(t *testing.T) {
+	p := newPartedRecording(t, "run.log", "cave/a", "cave/b", "cave/c")
+	p.steps(1, 170, 0)
+	for tenths := 171; tenths <= 300; tenths++ {
+		p.step(0, tenths, 0)
+		if tenths <= 250 {
+			p.step(1, tenths, 0)
+		}
+	}
+	p.event(1, recording.Record{Kind: recording.Lost, Cause: recording.UnconfirmedEnd})
+	rules := filepath.Join(t.TempDir(), "rules.toml")
+	p.must(os.WriteFile(rules, []byte(`
+[[rule]]
+name = "of-two"
+when = "position.x > 1"
+expect = "never"
+robots = ["a", "b"]
+
+[[rule]]
+name = "of-all"
+when = "position.x > 1"
+expect = "never"
+`), 0o600))
+	expectQuery(t, p.end(), "--allow-damaged --from 20 --config "+rules, `^1 pass +of-two.*\nerror +of-all.* for c,`)
 }
 
 func TestAllowDamagedExcusesGapsOfAnyLength(t *testing.T) {
