@@ -58,11 +58,21 @@ func (r *Record) resume(in *Input, stamp float64) {
 	}
 	in.freshness = former
 	in.formerGaps = former.messages.count + 1
-	in.peer = nil
+	in.peer = r.confirmedPeer(in)
 	in.inherited = true
 	if r.mayRelearnLag(in) {
 		in.lagCount = 0
 	}
+}
+
+// confirmedPeer returns the former peer of an input that resumes, if that has been on time in this connection
+// and replies lack the clock. Nothing else can then tell a recovery from a step. Otherwise it returns nil.
+func (r *Record) confirmedPeer(in *Input) *Input {
+	peer := r.Find(in.peerName)
+	if peer == nil || !peer.heard || peer.inherited || !r.repliesLackClock() {
+		return nil
+	}
+	return peer
 }
 
 // forgetSimulation discards what is known of a simulation that has restarted.

@@ -1,7 +1,6 @@
 package robottest
 
 import (
-	"cmp"
 	"fmt"
 	"math/rand/v2"
 	"slices"
@@ -57,6 +56,7 @@ type robot struct {
 	poses         int // with different stamps, on this connection
 	poseStamp     float64
 	firstScanAt   float64 // when it read one of this world
+	startDelay    float64 // see world.delayAtStart
 	notified      bool    // the subscriber's state
 
 	frontScans, rearScans scanLog
@@ -316,7 +316,10 @@ func (b *broker) takeReading(m message) {
 	switch body := b.world.server.bodies[m.robot]; device {
 	case body.front:
 		r.frontScans.add(m.scannedAt)
-		r.firstScanAt = cmp.Or(r.firstScanAt, b.world.now)
+		if r.firstScanAt == 0 {
+			r.firstScanAt = b.world.now
+			r.startDelay = b.world.delayAtStart(m)
+		}
 	case body.rear:
 		r.rearScans.add(m.sentAt)
 	case body.base:

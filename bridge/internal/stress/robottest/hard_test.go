@@ -230,6 +230,22 @@ func TestNewDevicesPassAFrozenStamp(t *testing.T) {
 	}
 }
 
+// TestLateFirstScanOfANewWorld: its delay looks like another clock, but the further delay must show.
+func TestLateFirstScanOfANewWorld(t *testing.T) {
+	const gatewaySimulation = 11
+	if _, err := run(draw(kinds[gatewaySimulation], 618174405783), nil); err != nil {
+		t.Error(err)
+	}
+}
+
+// TestRecoveryDuringAReconnect: behind a gateway, the odometry shows that the scanner's leap is no step.
+func TestRecoveryDuringAReconnect(t *testing.T) {
+	const gatewayOwnClocks = 10
+	if _, err := run(draw(kinds[gatewayOwnClocks], 618174405757), nil); err != nil {
+		t.Error(err)
+	}
+}
+
 // TestGapOutlastsAStandingClock: a step forward is a gap in a subscriber's window, which ends only by advancing stamps.
 func TestGapOutlastsAStandingClock(t *testing.T) {
 	const clocksKind, buttonsKind = 1, 4

@@ -138,10 +138,23 @@ func (w *world) checkEvidence(robot int) {
 		return
 	}
 	justStarted := w.now < r.firstScanAt+quickRecovery/min(1, w.pace) // one scan cannot show that it is frozen
-	age := w.server.elapsed - r.frontScans.latest
+	age := w.server.elapsed - r.frontScans.latest - r.startDelay
 	if age > (oldestScan+w.active.link.usualLag)*max(1, w.pace) && !justStarted && !w.echoesAPause(robot) {
 		w.fail("the rule of r%d is clear by a scan that is %.2f s old", robot, age)
 	}
+}
+
+// delayAtStart returns the delay of a scanner that has been silent since its world began, and now sends its first
+// scan late. One whose clock is that far behind sends the same, and the manual takes that for a difference of clocks.
+func (w *world) delayAtStart(first message) float64 {
+	began := w.now - w.server.elapsed/w.pace // later, if it has paused
+	wasSilent := slices.ContainsFunc(w.faults, func(f fault) bool {
+		return f.kind == dropScans && f.robot == first.robot && f.from <= began && began < f.to
+	})
+	if !wasSilent || w.has(freezeScans, first.robot, w.now) {
+		return 0
+	}
+	return first.sentAt - first.scannedAt
 }
 
 // restartsFor reports whether the for of a rule begins again now, or waits.
