@@ -271,3 +271,44 @@ func TestStepBackInAFreezeHidesNoBacklogBehindAnEcho(t *testing.T) {
 		t.Error("the scanner is still late after the backlog")
 	}
 }
+
+// The front scanner is 0.8 s late, and the scanners' clock steps forward by as much during an outage.
+// The odometry has another clock, so only the rear scanner shows that the front one has not recovered.
+func TestStepOfTheScannersDuringAReconnect(t *testing.T) {
+	const outageFrom, outageTo = 100, 108 // tenths of a second
+	record := input.Record{Live: true, Server: input.RealServer}
+	var base, front, rear *input.Input
+	connect := func() {
+		record.Clear()
+		record.Echoing = true
+		base = &input.Input{Name: "base"}
+		front = &input.Input{Name: "front", Ranges: true}
+		rear = &input.Input{Name: "rear", Ranges: true}
+		record.Add(base)
+		record.Add(front)
+		record.Add(rear)
+	}
+	connect()
+	for tenth := range 150 {
+		now := 100 + float64(tenth)/10
+		scannerClock := now
+		switch {
+		case outageFrom <= tenth && tenth < outageTo:
+			continue
+		case tenth == outageTo:
+			connect()
+		}
+		if tenth >= outageTo {
+			scannerClock += 0.8
+		}
+		record.Take(base, now+30, now)
+		if record.WantsRoundTrip() {
+			record.RoundTrip(now, now+30)
+		}
+		record.Take(front, scannerClock-min(0.8, max(0, float64(tenth-50)/20)), now)
+		record.Take(rear, scannerClock, now)
+		if tenth > 70 && record.Expiry(front, input.Need{}).Current() {
+			t.Fatalf("the late scanner is current at %g s", now)
+		}
+	}
+}

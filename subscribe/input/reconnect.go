@@ -1,6 +1,9 @@
 package input
 
-import "maps"
+import (
+	"maps"
+	"slices"
+)
 
 // Clear forgets all inputs, as at the start or end of a connection. Unless the Server is AnyServer,
 // the devices of the next connection continue with their stamps and lags, so that one which
@@ -65,14 +68,16 @@ func (r *Record) resume(in *Input, stamp float64) {
 	}
 }
 
-// confirmedPeer returns the former peer of an input that resumes, if that has been on time in this connection
-// and replies lack the clock. Nothing else can then tell a recovery from a step. Otherwise it returns nil.
+// confirmedPeer returns the former peer of an input that resumes, if replies lack the clock and all other
+// devices have returned without a step. Only they can tell a recovery from a step. Otherwise it returns nil.
 func (r *Record) confirmedPeer(in *Input) *Input {
-	peer := r.Find(in.peerName)
-	if peer == nil || !peer.heard || peer.inherited || !r.repliesLackClock() {
+	mayShowStep := func(other *Input) bool {
+		return other != in && !other.Sparse && (!other.heard || other.inherited || other.isAhead(other.lastLag))
+	}
+	if !r.repliesLackClock() || slices.ContainsFunc(r.inputs, mayShowStep) {
 		return nil
 	}
-	return peer
+	return r.Find(in.peerName)
 }
 
 // forgetSimulation discards what is known of a simulation that has restarted.

@@ -320,6 +320,7 @@ func (b *broker) takeReading(m message) {
 			r.firstScanAt = b.world.now
 			r.startDelay = b.world.delayAtStart(m)
 		}
+		r.startDelay = min(r.startDelay, m.sentAt-m.scannedAt) // a recovery shows the usual lag
 	case body.rear:
 		r.rearScans.add(m.sentAt)
 	case body.base:

@@ -168,6 +168,7 @@ func (w *world) end(f fault) {
 		for _, b := range w.brokers() {
 			for _, r := range b.robots {
 				r.firstScanAt = 0
+				r.startDelay = 0
 			}
 		}
 	case restart:
