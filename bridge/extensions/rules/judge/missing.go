@@ -35,9 +35,9 @@ func (r *Robot) Miss(cause condition.Cause) {
 	}
 }
 
-// lacksEnd reports whether a recorder has lost messages of the robot after its last one. The robot may
-// be away, because a cut link to its broker looks the same.
-func (m *Monitor) lacksEnd() bool { return slices.Contains(m.missed, condition.Lost) }
+// lacksEnd reports whether a recorder has lost messages of a connected robot after its last one. A
+// recorder marks the missing end of a robot that has long been away too, so that is no excuse.
+func (m *Monitor) lacksEnd() bool { return m.up && slices.Contains(m.missed, condition.Lost) }
 
 // firstStamp returns the reading time in s at which a robot began its present trial, or NaN if it has no time there.
 func firstStamp(r *Robot) float64 {

@@ -350,10 +350,10 @@ func TestALastLossExcusesOnlyTheEnd(t *testing.T) {
 		isDown      bool
 		want        string
 	}{
-		"an early end": {1, 200, false, `^0 pass`},
-		"a late start": {251, 300, false, refusal},
-		"both":         {101, 200, false, refusal},
-		"a cut link":   {1, 200, true, `^0 pass`},
+		"an early end":       {1, 200, false, `^0 pass`},
+		"a late start":       {251, 300, false, refusal},
+		"both":               {101, 200, false, refusal},
+		"after a disconnect": {1, 10, true, refusal},
 	} {
 		t.Run(name, func(t *testing.T) {
 			for _, loss := range []recording.Record{{Kind: recording.Lost, Count: 100}, {Kind: recording.Lost, Cause: recording.UnconfirmedEnd}} {
