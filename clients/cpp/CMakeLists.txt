@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 4.4)
-project(callboard VERSION 0.8.0 LANGUAGES CXX)
+project(callboard VERSION 0.9.0 LANGUAGES CXX)
 
 include(CMakePackageConfigHelpers)
 include(GNUInstallDirs)

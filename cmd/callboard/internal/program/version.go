@@ -13,7 +13,7 @@ import (
 
 // Version is the only source of the version number. The Debian package reads it from
 // the binary, and TestVersionCopies writes it into the packages of the client libraries.
-const Version = "0.8.0"
+const Version = "0.9.0"
 
 func versionCommand(env *cmdutil.Env) cmdutil.Command {
 	return cmdutil.Command{
