@@ -272,9 +272,14 @@ func TestStepBackInAFreezeHidesNoBacklogBehindAnEcho(t *testing.T) {
 	}
 }
 
-// The front scanner is 0.8 s late, and the scanners' clock steps forward by as much during an outage.
-// The odometry has another clock, so only the rear scanner shows that the front one has not recovered.
+// The front scanner is 0.8 s late, and the scanners' clock steps forward during an outage.
+// The odometry has another clock, so it cannot show that the front one has recovered.
 func TestStepOfTheScannersDuringAReconnect(t *testing.T) {
+	t.Run("by the delay, beside a rear scanner", func(t *testing.T) { checkStepDuringAReconnect(t, 0.8, true) })
+	t.Run("by half of it", func(t *testing.T) { checkStepDuringAReconnect(t, 0.4, false) })
+}
+
+func checkStepDuringAReconnect(t *testing.T, step float64, hasRear bool) {
 	const outageFrom, outageTo = 100, 108 // tenths of a second
 	record := input.Record{Live: true, Server: input.RealServer}
 	var base, front, rear *input.Input
@@ -286,7 +291,9 @@ func TestStepOfTheScannersDuringAReconnect(t *testing.T) {
 		rear = &input.Input{Name: "rear", Ranges: true}
 		record.Add(base)
 		record.Add(front)
-		record.Add(rear)
+		if hasRear {
+			record.Add(rear)
+		}
 	}
 	connect()
 	for tenth := range 150 {
@@ -299,14 +306,16 @@ func TestStepOfTheScannersDuringAReconnect(t *testing.T) {
 			connect()
 		}
 		if tenth >= outageTo {
-			scannerClock += 0.8
+			scannerClock += step
 		}
 		record.Take(base, now+30, now)
 		if record.WantsRoundTrip() {
 			record.RoundTrip(now, now+30)
 		}
 		record.Take(front, scannerClock-min(0.8, max(0, float64(tenth-50)/20)), now)
-		record.Take(rear, scannerClock, now)
+		if hasRear {
+			record.Take(rear, scannerClock, now)
+		}
 		if tenth > 70 && record.Expiry(front, input.Need{}).Current() {
 			t.Fatalf("the late scanner is current at %g s", now)
 		}

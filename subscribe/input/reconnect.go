@@ -1,9 +1,6 @@
 package input
 
-import (
-	"maps"
-	"slices"
-)
+import "maps"
 
 // Clear forgets all inputs, as at the start or end of a connection. Unless the Server is AnyServer,
 // the devices of the next connection continue with their stamps and lags, so that one which
@@ -61,23 +58,11 @@ func (r *Record) resume(in *Input, stamp float64) {
 	}
 	in.freshness = former
 	in.formerGaps = former.messages.count + 1
-	in.peer = r.confirmedPeer(in)
+	in.peer = nil
 	in.inherited = true
 	if r.mayRelearnLag(in) {
 		in.lagCount = 0
 	}
-}
-
-// confirmedPeer returns the former peer of an input that resumes, if replies lack the clock and all other
-// devices have returned without a step. Only they can tell a recovery from a step. Otherwise it returns nil.
-func (r *Record) confirmedPeer(in *Input) *Input {
-	mayShowStep := func(other *Input) bool {
-		return other != in && !other.Sparse && (!other.heard || other.inherited || other.isAhead(other.lastLag))
-	}
-	if !r.repliesLackClock() || slices.ContainsFunc(r.inputs, mayShowStep) {
-		return nil
-	}
-	return r.Find(in.peerName)
 }
 
 // forgetSimulation discards what is known of a simulation that has restarted.

@@ -3,6 +3,7 @@ package robottest
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"testing"
 
 	"callboard/bridge/config"
@@ -204,54 +205,25 @@ func TestWaitBesideASlowerClock(t *testing.T) {
 	}
 }
 
-// TestBriefFaultsBetweenSupplies: jitter makes a slightly late scanner stale for moments, which its subscriber hears of as one fault.
-func TestBriefFaultsBetweenSupplies(t *testing.T) {
-	const gatewaySimulation = 11
-	if _, err := run(draw(kinds[gatewaySimulation], 1126516819), nil); err != nil {
-		t.Error(err)
-	}
-}
-
-// TestStepCancelsAFreeze: a late scan with the stepped stamp arrives just when that stamp would be due.
-func TestStepCancelsAFreeze(t *testing.T) {
-	const clocksKind = 1
-	if _, err := run(draw(kinds[clocksKind], 1861790476450), nil); err != nil {
-		t.Error(err)
-	}
-}
-
-// TestNewDevicesPassAFrozenStamp: after a restart, a scanner whose clock is ahead freezes, and the other devices reach its stamp.
-func TestNewDevicesPassAFrozenStamp(t *testing.T) {
-	const ownClocks, gatewayOwnClocks = 8, 10
-	for _, k := range []kind{kinds[ownClocks], kinds[gatewayOwnClocks]} {
-		if _, err := run(draw(k, 1861790476711), nil); err != nil {
-			t.Errorf("%s: %v", k.name, err)
-		}
-	}
-}
-
-// TestLateFirstScanOfANewWorld: its delay looks like another clock, but the further delay must show.
-func TestLateFirstScanOfANewWorld(t *testing.T) {
-	const gatewaySimulation = 11
-	if _, err := run(draw(kinds[gatewaySimulation], 618174405783), nil); err != nil {
-		t.Error(err)
-	}
-}
-
-// TestRecoveryDuringAReconnect: behind a gateway, the odometry shows that the scanner's leap is no step.
-func TestRecoveryDuringAReconnect(t *testing.T) {
-	const gatewayOwnClocks = 10
-	if _, err := run(draw(kinds[gatewayOwnClocks], 618174405757), nil); err != nil {
-		t.Error(err)
-	}
-}
-
-// TestGapOutlastsAStandingClock: a step forward is a gap in a subscriber's window, which ends only by advancing stamps.
-func TestGapOutlastsAStandingClock(t *testing.T) {
-	const clocksKind, buttonsKind = 1, 4
-	for _, s := range []*schedule{draw(kinds[clocksKind], 885189122457), draw(kinds[buttonsKind], 885189123878)} {
-		if _, err := run(s, nil); err != nil {
-			t.Errorf("seed %d: %v", s.seed, err)
+// TestHardSeeds repeats whole drawn schedules that have failed.
+func TestHardSeeds(t *testing.T) {
+	for _, hard := range []struct {
+		kind      string
+		seed      uint64
+		situation string
+	}{
+		{"GatewaySimulation", 1126516819, "jitter makes a slightly late scanner stale for moments, which its subscriber hears of as one fault"},
+		{"Clocks", 885189122457, "a step forward is a gap in a subscriber's window, which ends only by advancing stamps"},
+		{"Buttons", 885189123878, "a step forward is a gap in a subscriber's window, which ends only by advancing stamps"},
+		{"Clocks", 1861790476450, "a frozen clock steps forward, and a late scan with that stamp arrives just when it would be due"},
+		{"OwnClocks", 1861790476711, "after a restart, the other devices reach the stamp of a frozen scanner whose clock is ahead"},
+		{"GatewayOwnClocks", 1861790476711, "after a restart, the other devices reach the stamp of a frozen scanner whose clock is ahead"},
+		{"GatewaySimulation", 618174405783, "the delay of a new world's first scan looks like another clock, but the further delay must show"},
+		{"GatewayOwnClocks", 618174405757, "a recovery during a reconnect looks like a step of the scanner's own clock"},
+	} {
+		i := slices.IndexFunc(kinds, func(k kind) bool { return k.name == hard.kind })
+		if _, err := run(draw(kinds[i], hard.seed), nil); err != nil {
+			t.Errorf("%s, seed %d (%s): %v", hard.kind, hard.seed, hard.situation, err)
 		}
 	}
 }

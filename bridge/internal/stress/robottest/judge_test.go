@@ -243,6 +243,8 @@ func (w *world) mayNeedForget(robot int) bool {
 			return w.has(lagScans, robot, f.from) || w.maySilenceHideStep && w.wasSilentDuring(robot, f)
 		case f.kind == freezeScans:
 			return f.robot == robot && w.clocks.hasGateway && w.isLoneLeap(f)
+		case f.kind == lagScans:
+			return f.robot == robot && w.clocks.hasGateway && w.clocks.scanner.isOwn && w.endsInAnOutage(f)
 		}
 		return false
 	})
@@ -252,6 +254,16 @@ func (w *world) mayNeedForget(robot int) bool {
 // nothing then tells their leap from a step of the clock.
 func (w *world) isLoneLeap(freeze fault) bool {
 	return w.has(throttle, -1, freeze.from) && w.has(dropOdometry, freeze.robot, freeze.to)
+}
+
+// endsInAnOutage reports whether a late scanner has recovered between its last scan of one connection and its first
+// of the next. Behind an echo, that looks like a step forward of its own clock.
+func (w *world) endsInAnOutage(lag fault) bool {
+	return slices.ContainsFunc(w.active.robots[lag.robot].frontScans.silences, func(s silence) bool {
+		isWithin := func(f fault) bool { return s.from <= f.to && f.to <= s.to }
+		isOutage := func(f fault) bool { return f.kind == disconnect && isWithin(f) }
+		return isWithin(lag) && slices.ContainsFunc(w.faults, isOutage)
+	})
 }
 
 // maxLatency is the greatest difference of clocks that the record takes for a latency.

@@ -66,7 +66,6 @@ var mutants = map[string][]mutanttest.Mutant{
 		{Rule: "a scanner ahead of its server has another clock", In: "Record.noteMissedFreeze", From: "if isAhead ||", To: "if false && isAhead ||"},
 		{Rule: "a leap during a freeze has a remedy", In: "Input.isLateByFreeze", From: "if hasLeapt ||", To: "if false && hasLeapt ||"},
 		{Rule: "an excuse does not lie ahead", In: "Record.excuseLoss", From: "max(taken, r.now.running)", To: "math.Inf(1)"},
-		{Rule: "a peer shows a recovery during a reconnect", In: "Record.resume", From: "r.confirmedPeer(in)", To: "nil"},
 		{Rule: "a frozen input shares no delay", In: "Record.shareDelay", From: "other.running.advanced", To: "other.running.arrived"},
 		{Rule: "a step hides no frozen stamp's age", In: "Record.frozenAge", From: "r.frozenClock == 0", To: "len(r.pending(in)) == 0"},
 		{Rule: "a silent input shares no delay", In: "Record.shareDelay", From: "!isOvertaken", To: "(true || isOvertaken)"},
@@ -126,6 +125,6 @@ func TestMutants(t *testing.T) {
 	for dir, some := range mutants {
 		mutanttest.Hunt(t, dir, some,
 			mutanttest.Tests{Package: "../../../drive/holds", Run: "^TestReleaseEndsNoLaterHold$"},
-			mutanttest.Tests{Run: "^Test(HardSchedules|StepCancelsAFreeze|NewDevicesPassAFrozenStamp|RecoveryDuringAReconnect|Schedules)$"})
+			mutanttest.Tests{Run: "^Test(HardSchedules|HardSeeds|Schedules)$"})
 	}
 }
