@@ -37,7 +37,10 @@ func (r *Robot) Miss(cause condition.Cause) {
 
 // lacksEnd reports whether a recorder has lost messages of a connected robot after its last one. A
 // recorder marks the missing end of a robot that has long been away too, so that is no excuse.
-func (m *Monitor) lacksEnd() bool { return m.up && slices.Contains(m.missed, condition.Lost) }
+func (m *Monitor) lacksEnd() bool {
+	isAwaySinceLastMessage := !m.up || !m.running && m.wasAway && !math.IsNaN(m.now.shown)
+	return !isAwaySinceLastMessage && slices.Contains(m.missed, condition.Lost)
+}
 
 // firstStamp returns the reading time in s at which a robot began its present trial, or NaN if it has no time there.
 func firstStamp(r *Robot) float64 {

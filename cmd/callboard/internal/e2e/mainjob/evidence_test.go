@@ -374,6 +374,18 @@ func TestALastLossExcusesOnlyTheEnd(t *testing.T) {
 	}
 }
 
+func TestALastLossExcusesNoTimeAway(t *testing.T) {
+	p := newPartedRecording(t, "run.log", "cave/a", "cave/b")
+	p.steps(1, 10, 0)
+	p.event(1, recording.Record{Kind: recording.Down})
+	for tenths := 11; tenths <= 300; tenths++ {
+		p.step(0, tenths, 0)
+	}
+	p.event(1, recording.Record{Kind: recording.Up})
+	p.event(1, recording.Record{Kind: recording.Lost, Cause: recording.UnconfirmedEnd})
+	expectQuery(t, p.end(), "--never position.x>1 --allow-damaged", `^1 error .* for b, below 90 %`)
+}
+
 // Robot c ends before the range, so it does not show that b began late.
 func TestALastLossExcusesTheEndOfARange(t *testing.T) {
 	p := newPartedRecording(t, "run.log", "cave/a", "cave/b", "cave/c")
