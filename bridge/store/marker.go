@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// FormatVersion is that of everything in the directory. Who counts it up reads "Versions" in
+// FormatVersion is that of everything in the directory. Before you raise it, read rule P4 in
 // bridge/extensions/standby/pair/DESIGN.md.
 const FormatVersion = 9
 

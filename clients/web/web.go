@@ -1,8 +1,7 @@
 // Package web is the page that a broker serves at /: the world and its robots
 // moving, a box for conditions, and the notifications as they come. Plain ES
 // modules, which package bundle joins at run time; nothing is loaded from elsewhere, and there is
-// no inline script or style, so a strict Content-Security-Policy holds: default-src
-// 'none' and 'self' for script, style, img and connect. It stands on the client
+// no inline script, so its Content-Security-Policy allows only its own scripts. It stands on the client
 // library of package js. See DESIGN.md.
 package web
 

@@ -96,7 +96,7 @@ func sleep(length time.Duration) {
 const shortSlice = 100 * time.Microsecond
 
 // ahead has the calling goroutine run on a thread of its own, which goes before others when
-// it wakes. It is no real-time thread, unlike H8: on a busy machine such threads stalled,
+// it wakes. It is no real-time thread: on a busy machine such threads stalled,
 // probably spinning in Go's runtime for an ordinary one that they kept from its processor.
 func ahead() {
 	runtime.LockOSThread()
