@@ -1,5 +1,5 @@
 include(CMakeFindDependencyMacro)
-find_dependency(nlohmann_json)
+find_dependency(nlohmann_json 3.11)
 find_dependency(OpenSSL)
 find_dependency(Threads)
 include("${CMAKE_CURRENT_LIST_DIR}/callboard-targets.cmake")
