@@ -236,9 +236,8 @@ func (s *Session) Changed(d *player.Device) {
 			s.emitPostponed(func(m postponedMatch) bool { return m.device == d.Addr })
 		}
 	}
-	if old != nil && isOfOtherTrial(old, d) { // a held scan belongs to the earlier one
-		f.robot.Flush()
-		f.endSteps(nil)
+	if old != nil && isOfOtherTrial(old, d) {
+		f.leaveTrial(old, d)
 	}
 	f.robot.Changed(d)
 	if old == nil || old.Geometry != d.Geometry || d.Annotation.Silent {

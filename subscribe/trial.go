@@ -15,6 +15,16 @@ func isOfOtherTrial(old, next *player.Device) bool {
 	return old.Annotation.Trial != next.Annotation.Trial || old.Annotation.Resetting != next.Annotation.Resetting
 }
 
+// leaveTrial precedes a device's change to another trial, and tests what still belongs to the earlier one.
+func (f *feed) leaveTrial(old, next *player.Device) {
+	f.robot.Flush()
+	// Devices may be marked one by one. If another has begun the trial, its first step waits for this one.
+	hasBegun := next.Annotation.Trial != old.Annotation.Trial && next.Annotation.Trial == f.robot.Trial()
+	if !hasBegun {
+		f.endSteps(nil)
+	}
+}
+
 // ignoresReset reports whether the session skips the readings and ticks between two trials.
 // That of the rules does not, because its limits must follow a robot that still moves.
 func (s *Session) ignoresReset() bool { return s.config.Need == nil }

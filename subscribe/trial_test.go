@@ -56,3 +56,33 @@ func TestConditionsStartAfreshWithATrial(t *testing.T) {
 		}
 	}
 }
+
+// A recording marks each device's new trial just before its reading, so the scanner's mark follows the first pose.
+func TestFirstStepOfATrialIsTestedWhole(t *testing.T) {
+	m := newMatcher(t)
+	m.Install(1, []*Subscription{compile(t, m, protocol.Subscription{ID: "a", Condition: "laser.min < 1.5 && position.speed < 1", Trigger: protocol.TriggerChange})})
+	var got []string
+	s := m.NewSession(SessionConfig{Robot: "r0", Emit: func(m *Matched) {
+		if m.Trial == 1 {
+			got = append(got, fmt.Sprint(m.Interface, " ", *m.Matches[0].Subscriptions[0].State))
+		}
+	}})
+	s.Up([]*player.Device{position0, laser0})
+	arrive := func(device player.Device, trial uint32, tenth int, payload any) {
+		device.Annotation.Trial = trial
+		s.Changed(&device)
+		s.Arrive(player.Reading{Device: &device, Subtype: 1, Time: float64(tenth) / 10, Payload: payload})
+	}
+	step := func(trial uint32, tenth int) {
+		arrive(*position0, trial, tenth, &iface.Position2DData{})
+		arrive(*laser0, trial, tenth, &iface.LaserData{MinAngle: -1, MaxAngle: 1, MaxRange: 8, Ranges: []float32{1, 1, 1}})
+	}
+	for tenth := 1; tenth <= 20; tenth++ {
+		step(0, tenth)
+	}
+	step(1, 22)
+	step(1, 23)
+	if len(got) != 1 || got[0] != "laser true" {
+		t.Errorf("the trial began with %q; want only the scan's true", got)
+	}
+}
