@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"math"
 	"slices"
+	"sort"
 )
 
 // Spans is an immutable set of items, each with an interval of numbers; a
@@ -243,17 +244,7 @@ func AppendAt[T any](s Spans[T], dst []T, x float64) []T {
 
 func appendAt[T any](n *spanNode[T], dst []T, x float64) []T {
 	if n.children == nil {
-		keys := n.keys // read once: the compiler would read both slices again after each append
-		items := n.items[:len(keys)]
-		for i := range keys {
-			if keys[i].Lo > x { // so is that of each later key
-				break
-			}
-			if x <= keys[i].Hi {
-				dst = append(dst, items[i])
-			}
-		}
-		return dst
+		return appendOfLeaf(n.keys, n.items, dst, x)
 	}
 	for i := range n.children {
 		c := &n.children[i]
@@ -265,6 +256,24 @@ func appendAt[T any](n *spanNode[T], dst []T, x float64) []T {
 			dst = appendAll(c.node, dst)
 		default:
 			dst = appendAt(c.node, dst, x)
+		}
+	}
+	return dst
+}
+
+func appendOfLeaf[T any](keys []Span, items, dst []T, x float64) []T {
+	// Thresholds such as those of laser.min < 1 share their lower end, so they are sorted by the upper one.
+	if lo := keys[0].Lo; lo <= x && lo == keys[len(keys)-1].Lo {
+		first := sort.Search(len(keys), func(i int) bool { return x <= keys[i].Hi })
+		return append(dst, items[first:]...)
+	}
+	items = items[:len(keys)]
+	for i := range keys {
+		if keys[i].Lo > x { // so is that of each later key
+			break
+		}
+		if x <= keys[i].Hi {
+			dst = append(dst, items[i])
 		}
 	}
 	return dst

@@ -18,6 +18,10 @@ func TestSpans(t *testing.T) {
 		}
 		number := rapid.OneOf(rapid.Map(rapid.IntRange(-5, 5), func(i int) float64 { return float64(i) }),
 			rapid.SampledFrom([]float64{math.Inf(-1), math.Inf(1), 0.5, -0.5}), rapid.Float64Range(-10, 10))
+		lowerEnd := number
+		if rapid.Bool().Draw(t, "share their lower end") {
+			lowerEnd = rapid.Just(number.Draw(t, "lower end"))
+		}
 		versions := []version{{want: map[Span]int{}}}
 		for step := range rapid.IntRange(1, 6).Draw(t, "steps") {
 			last := versions[len(versions)-1]
@@ -30,7 +34,7 @@ func TestSpans(t *testing.T) {
 				edit = uint64(step + 1)
 			}
 			for range rapid.SampledFrom([]int{1, 30, 300}).Draw(t, "changes") {
-				k := Span{number.Draw(t, "lo"), number.Draw(t, "hi"), uint64(rapid.IntRange(0, 3).Draw(t, "number"))}
+				k := Span{lowerEnd.Draw(t, "lo"), number.Draw(t, "hi"), uint64(rapid.IntRange(0, 3).Draw(t, "number"))}
 				if (step%2 == 1 || rapid.IntRange(0, 9).Draw(t, "take") == 0) && len(next.want) > 0 {
 					all := sortedSpans(next.want)
 					k = all[rapid.IntRange(0, len(all)-1).Draw(t, "which")]
