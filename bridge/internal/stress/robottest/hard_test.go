@@ -220,6 +220,8 @@ func TestHardSeeds(t *testing.T) {
 		{"GatewayOwnClocks", 1861790476711, "after a restart, the other devices reach the stamp of a frozen scanner whose clock is ahead"},
 		{"GatewaySimulation", 618174405783, "the delay of a new world's first scan looks like another clock, but the further delay must show"},
 		{"GatewayOwnClocks", 618174405757, "a recovery during a reconnect looks like a step of the scanner's own clock"},
+		{"GatewayOwnClocks", 74596179127, "so does a dropout in a backlog"},
+		{"GatewaySimulation", 74596178995, "the pose that ends a seeming pause is delayed by jitter"},
 	} {
 		i := slices.IndexFunc(kinds, func(k kind) bool { return k.name == hard.kind })
 		if _, err := run(draw(kinds[i], hard.seed), nil); err != nil {

@@ -239,12 +239,12 @@ func (w *world) mayNeedForget(robot int) bool {
 			return false
 		case f.kind == freezeClock:
 			return hasTwoClocks || w.clocks.hasGateway || w.judges[robot].hidFreeze
+		case f.kind == stepClock && w.clocks.hasGateway && w.clocks.scanner.isOwn && w.hasLeaptWhileLate(robot):
+			return true
 		case f.kind == stepClock:
 			return w.has(lagScans, robot, f.from) || w.maySilenceHideStep && w.wasSilentDuring(robot, f)
 		case f.kind == freezeScans:
 			return f.robot == robot && w.clocks.hasGateway && w.isLoneLeap(f)
-		case f.kind == lagScans:
-			return f.robot == robot && w.clocks.hasGateway && w.clocks.scanner.isOwn && w.endsInAnOutage(f)
 		}
 		return false
 	})
@@ -256,13 +256,11 @@ func (w *world) isLoneLeap(freeze fault) bool {
 	return w.has(throttle, -1, freeze.from) && w.has(dropOdometry, freeze.robot, freeze.to)
 }
 
-// endsInAnOutage reports whether a late scanner has recovered between its last scan of one connection and its first
-// of the next. Behind an echo, that looks like a step forward of its own clock.
-func (w *world) endsInAnOutage(lag fault) bool {
-	return slices.ContainsFunc(w.active.robots[lag.robot].frontScans.silences, func(s silence) bool {
-		isWithin := func(f fault) bool { return s.from <= f.to && f.to <= s.to }
-		isOutage := func(f fault) bool { return f.kind == disconnect && isWithin(f) }
-		return isWithin(lag) && slices.ContainsFunc(w.faults, isOutage)
+// hasLeaptWhileLate reports whether scans of a late front scanner are missing. Behind an echo, that looks like a step
+// of its own clock. Only its distance from the odometry could refute that, and a step of the server's clock changes it.
+func (w *world) hasLeaptWhileLate(robot int) bool {
+	return slices.ContainsFunc(w.active.robots[robot].frontScans.silences, func(s silence) bool {
+		return w.has(lagScans, robot, s.from) || w.has(throttle, -1, s.from)
 	})
 }
 

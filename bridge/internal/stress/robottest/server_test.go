@@ -19,6 +19,7 @@ const (
 	beams    = 19
 
 	realClockStart = 5000 // s
+	longestJitter  = 0.25 // s
 )
 
 // body is the truth about one robot.
@@ -284,7 +285,7 @@ func (l *link) backlog(now float64) float64 {
 func (l *link) put(m message, now float64) {
 	m.due = now + l.backlog(now)
 	if l.has(jitter, -1, now) {
-		m.due += 0.25 * l.random.Float64()
+		m.due += longestJitter * l.random.Float64()
 	}
 	l.queue = append(l.queue, m)
 }
