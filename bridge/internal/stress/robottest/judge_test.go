@@ -256,10 +256,12 @@ func (w *world) isLoneLeap(freeze fault) bool {
 	return w.has(throttle, -1, freeze.from) && w.has(dropOdometry, freeze.robot, freeze.to)
 }
 
-// hasLeaptWhileLate reports whether scans of a late front scanner are missing. Behind an echo, that looks like a step
+// hasLeaptWhileLate reports whether a stale front scanner skipped scans while it was late. Behind an echo, that looks like a step
 // of its own clock. Only its distance from the odometry could refute that, and a step of the server's clock changes it.
 func (w *world) hasLeaptWhileLate(robot int) bool {
-	return slices.ContainsFunc(w.active.robots[robot].frontScans.silences, func(s silence) bool {
+	r := w.active.robots[robot]
+	isStale := r.state.Lack.Cause == condition.Stale && r.state.Lack.Of == w.server.bodies[robot].front.Addr.String()
+	return isStale && slices.ContainsFunc(r.frontScans.silences, func(s silence) bool {
 		return w.has(lagScans, robot, s.from) || w.has(throttle, -1, s.from)
 	})
 }

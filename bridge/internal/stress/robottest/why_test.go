@@ -48,14 +48,12 @@ func (w *world) factsAtRest(robot int) explain.Facts {
 func (w *world) echoesAPause(robot int) bool {
 	lastStep := w.now - period/w.pace - step // a sensor that returns sends at the next one
 	b := w.server.bodies[robot]
-	distance := b.sentScanAt - b.sentPoseAt
-	if w.has(jitter, -1, w.now) { // that reading may not have arrived yet
-		r := w.active.robots[robot]
-		lastStep -= longestJitter
-		distance = r.frontScans.latest - r.poseStamp
+	r := w.active.robots[robot]
+	areSilent := func(at float64) bool { return w.has(dropScans, robot, at) && w.has(dropOdometry, robot, at) }
+	stopTogether := areSilent(lastStep) && math.Abs(b.sentScanAt-b.sentPoseAt) < 1.5*period
+	if w.has(jitter, -1, w.now) && areSilent(lastStep-longestJitter) { // that reading may not have arrived yet
+		stopTogether = stopTogether || math.Abs(r.frontScans.latest-r.poseStamp) < 1.5*period
 	}
-	areSilent := w.has(dropScans, robot, lastStep) && w.has(dropOdometry, robot, lastStep)
-	stopTogether := areSilent && math.Abs(distance) < 1.5*period
 	return w.simulated && w.clocks.hasGateway && !w.server.twoScanners && stopTogether
 }
 
