@@ -67,6 +67,7 @@ func (f *feed) test(a *view.Arrival) {
 	beginsTrial := a.BeginsTrial
 	if beginsTrial {
 		f.endTrial()
+		f.health.Stamps.BeginTrial(a.Steady())
 	}
 	f.followClocks(isReset)
 	if isReset {
@@ -303,6 +304,7 @@ func (s *Session) Pass(d *player.Device, subtype uint8, time float64) {
 	isReset := f.robot.Pass(d, subtype, time)
 	if isReset && f.robot.Trial() != trial {
 		f.endTrial()
+		f.health.Stamps.BeginTrial(time)
 	}
 	if isReset {
 		f.health.Restart()

@@ -59,6 +59,12 @@ func TestConditionsStartAfreshWithATrial(t *testing.T) {
 
 // A recording marks each device's new trial just before its reading, so the scanner's mark follows the first pose.
 func TestFirstStepOfATrialIsTestedWhole(t *testing.T) {
+	t.Run("after a brief reset", func(t *testing.T) { checkFirstStep(t, 22, false) })
+	t.Run("after a long one", func(t *testing.T) { checkFirstStep(t, 30, false) })
+	t.Run("after a long one that began within a step", func(t *testing.T) { checkFirstStep(t, 30, true) })
+}
+
+func checkFirstStep(t *testing.T, firstTenth int, endsWithAPose bool) {
 	m := newMatcher(t)
 	m.Install(1, []*Subscription{compile(t, m, protocol.Subscription{ID: "a", Condition: "laser.min < 1.5 && position.speed < 1", Trigger: protocol.TriggerChange})})
 	var got []string
@@ -80,9 +86,35 @@ func TestFirstStepOfATrialIsTestedWhole(t *testing.T) {
 	for tenth := 1; tenth <= 20; tenth++ {
 		step(0, tenth)
 	}
-	step(1, 22)
-	step(1, 23)
+	if endsWithAPose {
+		arrive(*position0, 0, 21, &iface.Position2DData{})
+	}
+	step(1, firstTenth)
+	step(1, firstTenth+1)
 	if len(got) != 1 || got[0] != "laser true" {
 		t.Errorf("the trial began with %q; want only the scan's true", got)
+	}
+}
+
+func TestATrialAwaitsNoDeadScanner(t *testing.T) {
+	m := newMatcher(t)
+	selected := map[string]string{"min": "laser.min"}
+	m.Install(1, []*Subscription{compile(t, m, protocol.Subscription{ID: "a", Condition: "position.speed < 1", Select: selected})})
+	var latest float64
+	s := m.NewSession(SessionConfig{Robot: "r0", Emit: func(m *Matched) { latest = m.Time }})
+	s.Up([]*player.Device{position0, laser0})
+	for tenth := 1; tenth <= 50; tenth++ {
+		at := float64(tenth) / 10
+		s.Arrive(player.Reading{Device: position0, Subtype: 1, Time: at, Payload: &iface.Position2DData{}})
+		if tenth <= 20 {
+			s.Arrive(player.Reading{Device: laser0, Subtype: 1, Time: at, Payload: &iface.LaserData{MaxRange: 8, Ranges: []float32{1}}})
+		}
+	}
+	base := *position0
+	base.Annotation.Trial = 1
+	s.Changed(&base)
+	s.Arrive(player.Reading{Device: &base, Subtype: 1, Time: 6, Payload: &iface.Position2DData{}})
+	if latest != 6 {
+		t.Errorf("the latest match is of %g s, want the trial's first pose", latest)
 	}
 }

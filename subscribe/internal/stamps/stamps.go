@@ -47,10 +47,11 @@ type Device struct {
 	Interface string // as Player names it
 	Input     *input.Input
 
-	stamp     float64    // the highest since the latest reset
-	intervals [3]float64 // between its latest stamps, newest first; 0 if unknown
-	isLagging bool       // its latest reading came after one with a later stamp
-	seenAt    float64    // the time at which the stamp counts for ticks; see TakeDelayed
+	stamp      float64    // the highest since the latest reset
+	intervals  [3]float64 // between its latest stamps, newest first; 0 if unknown
+	isLagging  bool       // its latest reading came after one with a later stamp
+	trialStamp float64    // see Log.BeginTrial
+	seenAt     float64    // the time at which the stamp counts for ticks; see TakeDelayed
 }
 
 // Take notes a reading. It returns nil if the record has no such device.
@@ -95,6 +96,15 @@ func (l *Log) appendDevice(d Device) {
 		l.positions[d.ID] = len(l.Devices)
 	}
 	l.Devices = append(l.Devices, d)
+}
+
+// BeginTrial precedes Take for a trial's first reading. The devices that reported until the reset may share its stamp.
+func (l *Log) BeginTrial(stamp float64) {
+	for i := range l.Devices {
+		if d := &l.Devices[i]; l.newest-d.stamp <= DefaultTimeout(d.intervals[0]) {
+			d.trialStamp = stamp
+		}
+	}
 }
 
 // TakeDelayed is Take for a reading that has waited for the tick at some time. The reading counts as new
@@ -195,11 +205,13 @@ func (d *Device) reportsInSteps() bool {
 }
 
 // isOnBeat reports whether a reading is due after a wait, perhaps because a short dropout ends.
+// A recording lacks the readings of a reset, so that may be of any length.
 func (d *Device) isOnBeat(wait, interval float64) bool {
 	if d.isLagging { // the readings in between may still come
 		return isSame(wait, interval)
 	}
-	return interval > 0 && wait <= DefaultTimeout(interval) && isSame(wait, interval*math.Round(wait/interval))
+	mayResume := wait <= DefaultTimeout(interval) || isSame(d.stamp+wait, d.trialStamp)
+	return interval > 0 && mayResume && isSame(wait, interval*math.Round(wait/interval))
 }
 
 func isSame(a, b float64) bool { return math.Abs(a-b) < sameStamp }
