@@ -187,3 +187,20 @@ func TestAgeOfAnotherRobotIsNotLateWithItsScanner(t *testing.T) {
 		t.Errorf("notifications %v, want none", got)
 	}
 }
+
+// A later pose shows that the last step of the range is complete, so a silent scanner's value lasts as in the whole.
+func TestLastTickOfARangeUsesASilentScanner(t *testing.T) {
+	q := question{condition: `other("r0", laser.min < 2)`, trigger: protocol.TriggerEvery}
+	readings := joined(
+		steady("r0", base, start, end, step, value{}),
+		steady("r0", laser, start, end, step, scan(1)),
+		steady("r1", base, start, end, step, value{x: 1}),
+	).without(func(r reading) bool { return inGap(r, laser) })
+	whole := searchRange(t, q, readings, nil, nil).notifications
+	for to := gapStart - step; to <= gapStart+8*step; to += step / 2 {
+		want := slices.DeleteFunc(slices.Clone(whole), func(n notification) bool { return n.time > to })
+		if got := searchRange(t, q, readings, nil, seconds(to)).notifications; !slices.Equal(got, want) {
+			t.Errorf("up to %d: %d notifications, want %d", to, len(got), len(want))
+		}
+	}
+}
