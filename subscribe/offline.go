@@ -172,15 +172,6 @@ func (o *Offline) Settle() {
 	o.Advance()
 }
 
-// CompleteStep precedes Offline.Settle if the input has a later pose of the robot, which the session does not get.
-// The step of its latest pose is then complete, so a device that is silent in it does not make that tick late.
-func (s *Session) CompleteStep() {
-	if s.ticker != nil && s.ticker.poses.Placed {
-		poses := &s.ticker.poses
-		poses.ReportProgress(poses.Reached, poses.Pose.Time)
-	}
-}
-
 // Stats returns the counts of each world's stage.
 func (o *Offline) Stats() map[string]proximity.Stats {
 	all := map[string]proximity.Stats{}

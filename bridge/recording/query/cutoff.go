@@ -19,14 +19,13 @@ const (
 // cutoff ends the searched range for one robot. Stamps alone cannot: if one device is
 // late, the others would seem to fall silent while its last readings arrive.
 type cutoff struct {
-	isPassed     bool
-	isEmpty      bool        // no message of the range came before that
-	hasLaterPose bool        // a base has reported after the range
-	passedBy     player.Addr // the device whose message showed that
-	beyond       int         // messages stamped after the range since then
-	hidden       uint64      // readings that were tested outside the range
-	stamps       map[player.Addr]*input.Stamps
-	deferred     []func() // disconnects and reconnects after the range; they matter only if the clock returns
+	isPassed bool
+	isEmpty  bool        // no message of the range came before that
+	passedBy player.Addr // the device whose message showed that
+	beyond   int         // messages stamped after the range since then
+	hidden   uint64      // readings that were tested outside the range
+	stamps   map[player.Addr]*input.Stamps
+	deferred []func() // disconnects and reconnects after the range; they matter only if the clock returns
 }
 
 // admits reports whether the session takes a message.
@@ -55,7 +54,7 @@ func (r *Robot) admits(d *player.Device, stamp float64) bool {
 	}
 	if isBeyond && c.isPassed {
 		c.beyond++
-		c.hasLaterPose = c.hasLaterPose || d.Interf == player.InterfacePosition2D || d.Interf == player.InterfacePosition3D
+		r.session.PassBeyond(d.Addr, stamp)
 		return isNear && r.run.offline == nil // a tick has no stamp by which it could be hidden
 	}
 	return !isBeyond
@@ -128,7 +127,6 @@ func (r *Robot) reenterRange() {
 	}
 	r.Flush()
 	c.isPassed = false
-	c.hasLaterPose = false
 	r.judged.Resume()
 	changes := c.deferred
 	c.deferred = nil

@@ -133,11 +133,6 @@ func (run *Run) Settle() {
 func (run *Run) end() {
 	if run.offline != nil && !run.ended {
 		run.ended = true
-		for _, r := range run.robots {
-			if r.cutoff.hasLaterPose {
-				r.session.CompleteStep()
-			}
-		}
 		run.offline.Settle()
 	}
 }

@@ -134,6 +134,18 @@ func (p *Reporter) ReportProgress(at, devices int64) {
 	}
 }
 
+// AwaitsDevices reports whether the tick of the latest pose may still get readings.
+func (p *Reporter) AwaitsDevices() bool {
+	return p.Placed && !math.IsNaN(p.Pose.X) && p.Pose.Through < p.Pose.Time
+}
+
+// ReportLaterPose reports only the progress that a pose with a later stamp in s would show.
+func (p *Reporter) ReportLaterPose(stamp float64) {
+	if later, ok := p.TimeOf(stamp); ok {
+		p.ReportProgress(p.Reached, later-p.lag-1)
+	}
+}
+
 // ReportLost leaves the robot out of the ticks from a moment on.
 func (p *Reporter) ReportLost(at view.Moment) {
 	if p.Placed {

@@ -190,17 +190,23 @@ func TestAgeOfAnotherRobotIsNotLateWithItsScanner(t *testing.T) {
 
 // A later pose shows that the last step of the range is complete, so a silent scanner's value lasts as in the whole.
 func TestLastTickOfARangeUsesASilentScanner(t *testing.T) {
+	const posesEnd = gapStart + 3*step
 	q := question{condition: `other("r0", laser.min < 2)`, trigger: protocol.TriggerEvery}
-	readings := joined(
-		steady("r0", base, start, end, step, value{}),
-		steady("r0", laser, start, end, step, scan(1)),
-		steady("r1", base, start, end, step, value{x: 1}),
-	).without(func(r reading) bool { return inGap(r, laser) })
-	whole := searchRange(t, q, readings, nil, nil).notifications
-	for to := gapStart - step; to <= gapStart+8*step; to += step / 2 {
-		want := slices.DeleteFunc(slices.Clone(whole), func(n notification) bool { return n.time > to })
-		if got := searchRange(t, q, readings, nil, seconds(to)).notifications; !slices.Equal(got, want) {
-			t.Errorf("up to %d: %d notifications, want %d", to, len(got), len(want))
+	earlyScans := steady("r0", laser, start, gapStart, step, scan(1))
+	lateScans := steady("r0", laser, gapEnd, end, step, scan(1))
+	earlyPoses := steady("r0", base, start, posesEnd, step, value{speed: 1})
+	for name, rest := range map[string]trace{
+		"the base goes on":           joined(lateScans, steady("r0", base, posesEnd, end, step, value{})),
+		"the pose is lost":           joined(lateScans, steady("r0", base, posesEnd, end, step, value{x: math.NaN()})),
+		"only a second base goes on": steady("r0", sensor{"position", 1}, start, end, step, value{}),
+	} {
+		readings := joined(earlyPoses, rest, earlyScans, steady("r1", base, start, end, step, value{x: 1}))
+		whole := searchRange(t, q, readings, nil, nil).notifications
+		for to := gapStart - step; to <= gapStart+8*step; to += step / 2 {
+			want := slices.DeleteFunc(slices.Clone(whole), func(n notification) bool { return n.time > to })
+			if got := searchRange(t, q, readings, nil, seconds(to)).notifications; !slices.Equal(got, want) {
+				t.Errorf("%s, up to %d: %d notifications, want %d", name, to, len(got), len(want))
+			}
 		}
 	}
 }
