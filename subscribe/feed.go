@@ -293,14 +293,11 @@ func (s *Session) Arrive(r player.Reading) {
 	}
 }
 
-// PassBeyond takes the stamp of a message after the end of a searched range. It starts no tick, but one
-// of the base completes the last step, so that a device which is silent in it does not make its tick late.
+// PassBeyond takes the stamp of a message after the end of a searched range. It starts no tick. At Offline.Settle,
+// one of the base completes the last step, so that a device which is silent in it does not make its tick late.
 func (s *Session) PassBeyond(device player.Addr, stamp float64) {
-	if s.ticker == nil || !s.ticker.poses.AwaitsDevices() {
-		return
-	}
-	if robot := s.feed.robot; robot.Positions() > 0 && robot.BaseInput().Name == device.String() {
-		s.ticker.poses.ReportLaterPose(stamp)
+	if s.ticker != nil {
+		s.ticker.poses.NoteLaterMessage(device, stamp)
 	}
 }
 

@@ -164,6 +164,7 @@ func (o *Offline) Settle() {
 			}
 			if s.ticker != nil {
 				s.ticker.poses.ReviewParking()
+				s.ticker.poses.ReportLaterPose()
 			}
 		}
 		w.stage.Settle()

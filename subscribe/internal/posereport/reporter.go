@@ -4,6 +4,7 @@ package posereport
 import (
 	"math"
 
+	"callboard/player"
 	"callboard/subscribe/proximity"
 	"callboard/subscribe/view"
 )
@@ -21,6 +22,9 @@ type Reporter struct {
 	Pose      proximity.Report // the latest
 	Reached   int64            // the latest time reported
 	lag       int64            // the most that a delayed reading was behind pose
+
+	base      player.Addr // of Pose
+	laterPose int64       // see NoteLaterMessage
 
 	isReplayed bool  // the latest reading came from a recording
 	replayLag  int64 // see proximity.Report.Lag
@@ -52,6 +56,8 @@ func (p *Reporter) Take(robot *view.Robot, a *view.Arrival, at view.Moment, devi
 	}
 	p.Pose.Lag, p.Pose.Replayed = replayLagOf(a)
 	p.Pose.Through = p.through(devices)
+	p.base = a.Device.Addr
+	p.laterPose = at.Time
 	p.Reached = at.Time
 	p.Placed = true
 	p.Announced = true
@@ -134,15 +140,17 @@ func (p *Reporter) ReportProgress(at, devices int64) {
 	}
 }
 
-// AwaitsDevices reports whether the tick of the latest pose may still get readings.
-func (p *Reporter) AwaitsDevices() bool {
-	return p.Placed && !math.IsNaN(p.Pose.X) && p.Pose.Through < p.Pose.Time
+// NoteLaterMessage takes the stamp in s of a message that no tick will see.
+func (p *Reporter) NoteLaterMessage(device player.Addr, stamp float64) {
+	if at, ok := p.TimeOf(stamp); ok && device == p.base {
+		p.laterPose = max(p.laterPose, at)
+	}
 }
 
-// ReportLaterPose reports only the progress that a pose with a later stamp in s would show.
-func (p *Reporter) ReportLaterPose(stamp float64) {
-	if later, ok := p.TimeOf(stamp); ok {
-		p.ReportProgress(p.Reached, later-p.lag-1)
+// ReportLaterPose reports the progress that a pose of NoteLaterMessage shows. No further reading may follow.
+func (p *Reporter) ReportLaterPose() {
+	if p.Placed && !math.IsNaN(p.Pose.X) && p.laterPose > p.Pose.Time {
+		p.ReportProgress(p.Reached, p.laterPose-p.lag-1)
 	}
 }
 

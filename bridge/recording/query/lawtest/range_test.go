@@ -210,3 +210,32 @@ func TestLastTickOfARangeUsesASilentScanner(t *testing.T) {
 		}
 	}
 }
+
+// The scanner's lag grows from 0.4 to 0.6 s just after the range, so the later poses must not close its last ticks.
+func TestLastTicksOfARangeAwaitAGrowingLag(t *testing.T) {
+	const to = 1_500_000 // ms; a shorter recording has all its ticks tested at its end
+	q := question{condition: `laser.min < 2 && nearest.distance < 9`, trigger: protocol.TriggerEvery}
+	readings := joined(
+		steady("r1", base, start, to+2000, step, value{x: 1}),
+		steady("r0", base, start, to+2000, step, value{}),
+		steady("r0", laser, start, to+2000, step, scan(5)),
+	).changed(func(r *reading) {
+		if r.sensor == laser && r.time == to-step {
+			r.value = scan(1)
+		}
+	})
+	arrival := func(r reading) int {
+		switch {
+		case r.sensor != laser:
+			return r.time
+		case r.time <= to-4*step:
+			return r.time + 4*step + 1
+		}
+		return r.time + 6*step + 1
+	}
+	slices.SortStableFunc(readings, func(a, b reading) int { return arrival(a) - arrival(b) })
+	want := searchRange(t, q, readings, nil, nil).notifications
+	if got := searchRange(t, q, readings, nil, seconds(to)).notifications; len(want) != 1 || !slices.Equal(got, want) {
+		t.Errorf("notifications %v, want one, as in the whole query: %v", got, want)
+	}
+}
