@@ -34,7 +34,7 @@ var layers = map[string][]string{
 }
 
 // clientUsers are the packages of bridge that may import the Go client.
-var clientUsers = []string{"bridge/extensions/nats/relay", "bridge/extensions/tasks/taskbody"}
+var clientUsers = []string{"bridge/extensions/nats/relay", "bridge/extensions/taskbody"}
 
 // libraryImports are all that the Go client and its protocol may import, because users' programs compile them.
 var libraryImports = []string{"subscribe/protocol", "internal/cborhead", "internal/deadline", "internal/decimal", "internal/problem"}
@@ -43,8 +43,8 @@ var libraryImports = []string{"subscribe/protocol", "internal/cborhead", "intern
 const extensionImports = 35
 
 // pure rooms know no clock, socket, goroutine or file: values in, values out.
-var pure = []string{"cmd/callboard/internal/scenarios/setup", "internal/problem", "internal/charset", "internal/lexer", "bridge/link/adhoc", "bridge/extensions/rules/clip", "internal/smallmap", "bridge/robots/backlog", "bridge/robots/blind", "bridge/extensions/rules/explain", "bridge/robots/fairness", "bridge/robots/layout", "bridge/drive/motion", "bridge/link/sendqueue", "bridge/link/multicast", "bridge/overlay", "bridge/extensions/standby", "bridge/robots/why", "subscribe", "sim", "player", "player/xdr", "subscribe/input", "player/iface", "bridge/extensions/ros/messages",
-	"bridge/extensions/rules/core", "bridge/extensions/rules/judge", "bridge/extensions/tasks", "bridge/extensions/tasks/taskqueue", "bridge/recording/query", "internal/cborhead", "internal/decimal"}
+var pure = []string{"cmd/callboard/internal/scenarios/setup", "internal/problem", "internal/charset", "internal/lexer", "bridge/link/adhoc", "bridge/extensions/rules/clip", "internal/smallmap", "bridge/robots/backlog", "bridge/robots/blind", "bridge/robots/explain", "bridge/robots/fairness", "bridge/robots/layout", "bridge/drive/motion", "bridge/link/sendqueue", "bridge/link/multicast", "bridge/overlay", "bridge/extensions/standby", "bridge/robots/why", "subscribe", "sim", "player", "player/xdr", "subscribe/input", "player/iface", "bridge/extensions/ros/messages",
+	"bridge/robots/core", "bridge/robots/judge", "bridge/recording/query", "internal/cborhead", "internal/decimal"}
 
 // impure are the packages that a pure room may not import.
 var impure = []string{"net", "os", "sync", "net/http", "log", "log/slog", "math/rand", "context"}

@@ -11,7 +11,7 @@ import (
 // ruleProtocols maps a folder to the protocol whose rules it cites, as listed in
 // CONTRIBUTING.md.
 var ruleProtocols = map[string]string{
-	"bridge/overlay": "overlay", "bridge/link/adhoc": "overlay", "bridge/extensions/tasks": "overlay", "clients/go": "overlay",
+	"bridge/overlay": "overlay", "bridge/link/adhoc": "overlay", "clients/go": "overlay",
 	"bridge/extensions/standby": "standby", "bridge": "standby",
 	"bridge/link/multicast":            "multicast",
 	"bridge/extensions/nats/natsstore": "NATS", "bridge/extensions/nats/pool": "NATS",

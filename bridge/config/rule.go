@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/bridge/extensions/rules/judge"
+	"callboard/bridge/robots/judge"
 	"callboard/internal/problem"
 	"callboard/player"
 	"callboard/subscribe"

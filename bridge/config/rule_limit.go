@@ -5,7 +5,7 @@ import (
 	"math"
 	"strings"
 
-	"callboard/bridge/extensions/rules/judge"
+	"callboard/bridge/robots/judge"
 	"callboard/internal/problem"
 )
 

@@ -10,11 +10,11 @@ import (
 
 	"callboard/bridge/clientapi/gate"
 	"callboard/bridge/config"
-	"callboard/bridge/extensions/standby/shadow"
 	"callboard/bridge/link"
 	"callboard/bridge/node"
 	"callboard/bridge/push"
 	"callboard/bridge/robots"
+	"callboard/bridge/robots/shadow"
 	"callboard/bridge/store"
 	"callboard/internal/clock"
 	"callboard/internal/metric"

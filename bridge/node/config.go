@@ -4,9 +4,9 @@ import (
 	"log/slog"
 	"time"
 
-	"callboard/bridge/extensions/standby/shadow"
 	"callboard/bridge/link"
 	"callboard/bridge/overlay/api"
+	"callboard/bridge/robots/shadow"
 	"callboard/internal/clock"
 	"callboard/internal/metric"
 	"callboard/player"

@@ -7,9 +7,9 @@ import (
 	"callboard/bridge/clientapi"
 	"callboard/bridge/drive/expiry"
 	"callboard/bridge/drive/sender"
-	"callboard/bridge/extensions/standby/shadow"
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots"
+	"callboard/bridge/robots/shadow"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 )

@@ -16,7 +16,6 @@ import (
 	"time"
 
 	"callboard/bridge/extensions/publishing/hosting"
-	"callboard/bridge/extensions/standby/shadow"
 	"callboard/bridge/node/internal/blindness"
 	"callboard/bridge/node/internal/commands"
 	"callboard/bridge/node/internal/listing"
@@ -31,6 +30,7 @@ import (
 	"callboard/bridge/overlay"
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots"
+	"callboard/bridge/robots/shadow"
 	"callboard/internal/clock"
 	"callboard/internal/metric"
 	"callboard/subscribe"

@@ -9,11 +9,11 @@ import (
 
 	"callboard/bridge/drive/expiry"
 	"callboard/bridge/extensions/publishing/hosting"
-	"callboard/bridge/extensions/publishing/published"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/node/internal/queue"
 	"callboard/bridge/overlay"
 	"callboard/bridge/overlay/api"
+	"callboard/bridge/robots/published"
 	"callboard/subscribe/protocol"
 )
 

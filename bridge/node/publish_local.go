@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"callboard/bridge/extensions/publishing/hosting"
-	"callboard/bridge/extensions/publishing/published"
 	"callboard/bridge/robots"
+	"callboard/bridge/robots/published"
 	"callboard/player"
 	"callboard/subscribe/protocol"
 )

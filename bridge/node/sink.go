@@ -7,10 +7,10 @@ import (
 	"time"
 	"unsafe"
 
-	"callboard/bridge/extensions/standby/shadow"
 	"callboard/bridge/node/internal/queue"
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots"
+	"callboard/bridge/robots/shadow"
 	"callboard/internal/wake"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"

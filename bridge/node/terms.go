@@ -3,8 +3,8 @@ package node
 import (
 	"time"
 
-	"callboard/bridge/extensions/standby/shadow"
 	"callboard/bridge/overlay/api"
+	"callboard/bridge/robots/shadow"
 	"callboard/subscribe/protocol"
 )
 

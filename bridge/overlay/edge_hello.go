@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strconv"
 
-	"callboard/bridge/extensions/tasks"
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/overlay/base"
+	"callboard/bridge/overlay/tasks"
 	"callboard/subscribe/protocol"
 )
 

@@ -14,11 +14,11 @@ import (
 	"maps"
 	"slices"
 
-	"callboard/bridge/extensions/tasks"
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/overlay/internal/network"
 	"callboard/bridge/overlay/internal/reconcile"
 	"callboard/bridge/overlay/internal/registry"
+	"callboard/bridge/overlay/tasks"
 	"callboard/subscribe/protocol"
 )
 

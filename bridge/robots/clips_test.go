@@ -11,10 +11,10 @@ import (
 	"time"
 
 	"callboard/bridge/config"
-	"callboard/bridge/extensions/publishing/published"
-	"callboard/bridge/extensions/standby/shadow"
 	"callboard/bridge/recording"
 	"callboard/bridge/robots"
+	"callboard/bridge/robots/published"
+	"callboard/bridge/robots/shadow"
 	"callboard/internal/metric"
 	"callboard/player"
 	"callboard/player/iface"

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/bridge/extensions/standby/shadow"
+	"callboard/bridge/robots/shadow"
 	"callboard/subscribe/protocol"
 )
 

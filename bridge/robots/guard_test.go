@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"callboard/bridge/config"
-	"callboard/bridge/extensions/standby/shadow"
 	"callboard/bridge/robots"
+	"callboard/bridge/robots/shadow"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/server"

@@ -5,7 +5,7 @@ import (
 
 	"callboard/bridge/config"
 	"callboard/bridge/drive/motion"
-	"callboard/bridge/extensions/rules/core"
+	"callboard/bridge/robots/core"
 )
 
 // Hold is a rule that limits a robot at present.

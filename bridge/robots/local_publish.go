@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"callboard/bridge/config"
-	"callboard/bridge/extensions/publishing/published"
-	"callboard/bridge/extensions/standby/shadow"
 	"callboard/bridge/robots/layout"
+	"callboard/bridge/robots/published"
+	"callboard/bridge/robots/shadow"
 	"callboard/player"
 	"callboard/subscribe/protocol"
 )

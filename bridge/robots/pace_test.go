@@ -3,8 +3,8 @@ package robots_test
 import (
 	"testing"
 
-	"callboard/bridge/extensions/publishing/published"
 	"callboard/bridge/robots"
+	"callboard/bridge/robots/published"
 	"callboard/player"
 	"callboard/subscribe"
 )

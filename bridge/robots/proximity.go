@@ -6,8 +6,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"callboard/bridge/extensions/publishing/presses"
 	"callboard/bridge/robots/poses"
+	"callboard/bridge/robots/presses"
 	"callboard/internal/metric"
 	"callboard/player"
 	"callboard/subscribe"

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"callboard/bridge/extensions/publishing/published"
-	"callboard/bridge/extensions/standby/shadow"
 	"callboard/bridge/robots/layout"
+	"callboard/bridge/robots/published"
+	"callboard/bridge/robots/shadow"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/subscribe"

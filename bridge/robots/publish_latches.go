@@ -3,7 +3,7 @@ package robots
 import (
 	"cmp"
 
-	"callboard/bridge/extensions/rules/core"
+	"callboard/bridge/robots/core"
 	"callboard/player"
 	"callboard/subscribe"
 	"callboard/subscribe/condition"

@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"callboard/bridge/config"
-	"callboard/bridge/extensions/publishing/published"
-	"callboard/bridge/extensions/standby/shadow"
+	"callboard/bridge/robots/published"
+	"callboard/bridge/robots/shadow"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/subscribe"

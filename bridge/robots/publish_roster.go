@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"callboard/bridge/config"
-	"callboard/bridge/extensions/publishing/published"
-	"callboard/bridge/extensions/standby/shadow"
+	"callboard/bridge/robots/published"
+	"callboard/bridge/robots/shadow"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 )

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"callboard/bridge/config"
-	"callboard/bridge/extensions/publishing/published"
-	"callboard/bridge/extensions/standby/shadow"
+	"callboard/bridge/robots/published"
+	"callboard/bridge/robots/shadow"
 	"callboard/subscribe"
 	"callboard/subscribe/proximity"
 )

@@ -8,9 +8,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"callboard/bridge/extensions/rules/core"
 	"callboard/bridge/recording/query"
 	"callboard/bridge/robots/annotate"
+	"callboard/bridge/robots/core"
 	"callboard/bridge/robots/odometry"
 	"callboard/subscribe/proximity"
 )

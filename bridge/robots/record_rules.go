@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 
 	"callboard/bridge/config"
-	"callboard/bridge/extensions/rules/core"
+	"callboard/bridge/robots/core"
 	"callboard/subscribe"
 	"callboard/subscribe/view"
 )

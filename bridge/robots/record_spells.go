@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"callboard/bridge/config"
-	"callboard/bridge/extensions/publishing/presses"
+	"callboard/bridge/robots/presses"
 	"callboard/subscribe"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/proximity"

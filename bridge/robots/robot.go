@@ -12,10 +12,10 @@ import (
 
 	"callboard/bridge/drive/pilot"
 	"callboard/bridge/extensions/rules/clip/clipwriter"
-	"callboard/bridge/extensions/rules/core"
-	"callboard/bridge/extensions/rules/explain"
-	"callboard/bridge/extensions/standby/shadow"
+	"callboard/bridge/robots/core"
+	"callboard/bridge/robots/explain"
 	"callboard/bridge/robots/memory"
+	"callboard/bridge/robots/shadow"
 	"callboard/internal/smallmap"
 	"callboard/player"
 	"callboard/player/client"

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"callboard/bridge/config"
-	"callboard/bridge/extensions/rules/core"
-	"callboard/bridge/extensions/rules/judge"
+	"callboard/bridge/robots/core"
+	"callboard/bridge/robots/judge"
 	"callboard/bridge/robots/odometry"
 	"callboard/internal/metric"
 	"callboard/internal/wake"

@@ -5,9 +5,9 @@ import (
 	"time"
 
 	"callboard/bridge/extensions/rules/clip"
-	"callboard/bridge/extensions/standby/shadow"
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots/layout"
+	"callboard/bridge/robots/shadow"
 	"callboard/player"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"

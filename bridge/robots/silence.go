@@ -1,7 +1,7 @@
 package robots
 
 import (
-	"callboard/bridge/extensions/rules/explain"
+	"callboard/bridge/robots/explain"
 	"callboard/internal/smallmap"
 	"callboard/player"
 	"callboard/subscribe/protocol"

@@ -5,9 +5,9 @@ import (
 	"slices"
 
 	"callboard/bridge/drive/reset"
-	"callboard/bridge/extensions/standby/shadow"
 	"callboard/bridge/robots/annotate"
 	"callboard/bridge/robots/layout"
+	"callboard/bridge/robots/shadow"
 	"callboard/player"
 )
 

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/extensions/standby/shadow"
+	"callboard/bridge/robots/shadow"
 	"callboard/player/client"
 	"callboard/subscribe"
 )

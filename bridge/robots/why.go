@@ -10,9 +10,9 @@ import (
 
 	"callboard/bridge/config"
 	"callboard/bridge/drive/pilot"
-	"callboard/bridge/extensions/rules/core"
-	"callboard/bridge/extensions/rules/explain"
 	"callboard/bridge/recording/query"
+	"callboard/bridge/robots/core"
+	"callboard/bridge/robots/explain"
 	"callboard/bridge/robots/why"
 	"callboard/subscribe"
 	"callboard/subscribe/condition"

@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"strings"
 
-	"callboard/bridge/extensions/rules/explain"
 	"callboard/bridge/recording/query"
+	"callboard/bridge/robots/explain"
 	"callboard/subscribe"
 	"callboard/subscribe/view"
 )

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/bridge/extensions/rules/explain"
+	"callboard/bridge/robots/explain"
 	"callboard/subscribe"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/input"

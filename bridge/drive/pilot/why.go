@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"callboard/bridge/drive/holds"
-	"callboard/bridge/extensions/rules/explain"
+	"callboard/bridge/robots/explain"
 )
 
 // AddFacts adds what the pilot knows of the robot's motion.

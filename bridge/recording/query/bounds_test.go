@@ -3,8 +3,8 @@ package query_test
 import (
 	"testing"
 
-	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording/query"
+	"callboard/bridge/robots/judge"
 	"callboard/player"
 )
 

@@ -3,7 +3,7 @@ package query
 import (
 	"math"
 
-	"callboard/bridge/extensions/rules/core"
+	"callboard/bridge/robots/core"
 	"callboard/player"
 	"callboard/subscribe/input"
 )

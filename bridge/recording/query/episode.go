@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 	"math"
 
-	"callboard/bridge/extensions/rules/judge"
+	"callboard/bridge/robots/judge"
 	"callboard/subscribe/protocol"
 )
 

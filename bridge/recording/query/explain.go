@@ -3,8 +3,8 @@ package query
 import (
 	"errors"
 
-	"callboard/bridge/extensions/rules/core"
-	"callboard/bridge/extensions/rules/judge"
+	"callboard/bridge/robots/core"
+	"callboard/bridge/robots/judge"
 	"callboard/subscribe"
 	"callboard/subscribe/view"
 )

@@ -4,8 +4,8 @@ import (
 	"math"
 	"testing"
 
-	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording/query"
+	"callboard/bridge/robots/judge"
 	"callboard/player"
 )
 

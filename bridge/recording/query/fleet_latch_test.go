@@ -3,7 +3,7 @@ package query_test
 import (
 	"testing"
 
-	"callboard/bridge/extensions/rules/judge"
+	"callboard/bridge/robots/judge"
 	"callboard/player"
 	"callboard/player/iface"
 )

@@ -7,9 +7,9 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"callboard/bridge/extensions/rules/core"
-	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording/query"
+	"callboard/bridge/robots/core"
+	"callboard/bridge/robots/judge"
 	"callboard/player"
 	"callboard/player/iface"
 )

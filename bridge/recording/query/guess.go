@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"callboard/bridge/extensions/rules/judge"
+	"callboard/bridge/robots/judge"
 )
 
 // GuessWarnings describes, after a run, the undeclared published devices that counted as silent

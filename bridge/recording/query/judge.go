@@ -1,8 +1,8 @@
 package query
 
 import (
-	"callboard/bridge/extensions/rules/core"
-	"callboard/bridge/extensions/rules/judge"
+	"callboard/bridge/robots/core"
+	"callboard/bridge/robots/judge"
 )
 
 // Monitor returns the present states of Config.Rules on the robot.

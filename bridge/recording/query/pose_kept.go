@@ -1,7 +1,7 @@
 package query
 
 import (
-	"callboard/bridge/extensions/rules/core"
+	"callboard/bridge/robots/core"
 	"callboard/subscribe/condition"
 )
 

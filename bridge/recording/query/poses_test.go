@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/bridge/extensions/rules/judge"
+	"callboard/bridge/robots/judge"
 	"callboard/player"
 	"callboard/player/iface"
 )

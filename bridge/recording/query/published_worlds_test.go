@@ -6,8 +6,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording/query"
+	"callboard/bridge/robots/judge"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/subscribe/proximity"

@@ -17,7 +17,7 @@ import (
 	"math"
 	"slices"
 
-	"callboard/bridge/extensions/rules/judge"
+	"callboard/bridge/robots/judge"
 	"callboard/player"
 	"callboard/subscribe"
 	"callboard/subscribe/condition"

@@ -5,8 +5,8 @@ import (
 	"math"
 	"slices"
 
-	"callboard/bridge/extensions/rules/core"
-	"callboard/bridge/extensions/rules/judge"
+	"callboard/bridge/robots/core"
+	"callboard/bridge/robots/judge"
 	"callboard/player"
 	"callboard/subscribe"
 	"callboard/subscribe/condition"

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording/query"
+	"callboard/bridge/robots/judge"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/subscribe/input/remedy"

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording"
+	"callboard/bridge/robots/judge"
 	"callboard/internal/problem"
 	"callboard/player"
 	"callboard/subscribe"

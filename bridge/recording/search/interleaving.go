@@ -3,8 +3,8 @@ package search
 import (
 	"math"
 
-	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording"
+	"callboard/bridge/robots/judge"
 )
 
 // interleaving follows the order of the worlds' messages, unless they have arrival times.

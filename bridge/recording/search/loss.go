@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording"
+	"callboard/bridge/robots/judge"
 	"callboard/subscribe"
 )
 

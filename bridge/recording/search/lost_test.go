@@ -4,10 +4,10 @@ import (
 	"bytes"
 	"testing"
 
-	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording"
 	"callboard/bridge/recording/query"
 	"callboard/bridge/recording/search"
+	"callboard/bridge/robots/judge"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/subscribe/condition"

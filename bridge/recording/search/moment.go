@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"slices"
 
-	"callboard/bridge/extensions/rules/core"
-	"callboard/bridge/extensions/rules/explain"
-	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording/query"
+	"callboard/bridge/robots/core"
+	"callboard/bridge/robots/explain"
+	"callboard/bridge/robots/judge"
 	"callboard/bridge/robots/why"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/view"

@@ -15,9 +15,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording"
 	"callboard/bridge/recording/query"
+	"callboard/bridge/robots/judge"
 	"callboard/internal/problem"
 	"callboard/player"
 	"callboard/subscribe"

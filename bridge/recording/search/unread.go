@@ -1,8 +1,8 @@
 package search
 
 import (
-	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording"
+	"callboard/bridge/robots/judge"
 	"callboard/subscribe/input"
 )
 

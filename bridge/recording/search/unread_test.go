@@ -6,10 +6,10 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording"
 	"callboard/bridge/recording/query"
 	"callboard/bridge/recording/search"
+	"callboard/bridge/robots/judge"
 	"callboard/player"
 	"callboard/player/iface"
 )

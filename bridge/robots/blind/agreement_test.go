@@ -9,9 +9,9 @@ import (
 
 	"callboard/bridge/config"
 	"callboard/bridge/extensions/rules/clip"
-	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording/query"
 	"callboard/bridge/robots/blind"
+	"callboard/bridge/robots/judge"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/subscribe"

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"callboard/bridge/extensions/tasks/taskbody"
+	"callboard/bridge/extensions/taskbody"
 	callboard "callboard/clients/go"
 	"callboard/subscribe/protocol"
 

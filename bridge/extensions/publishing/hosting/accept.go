@@ -7,11 +7,11 @@ import (
 	"slices"
 	"time"
 
-	"callboard/bridge/extensions/publishing/published"
-	"callboard/bridge/extensions/standby/shadow"
 	"callboard/bridge/node/poll"
 	"callboard/bridge/overlay"
 	"callboard/bridge/overlay/api"
+	"callboard/bridge/robots/published"
+	"callboard/bridge/robots/shadow"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 )

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"callboard/bridge/extensions/publishing/published"
 	"callboard/bridge/node/poll"
 	"callboard/bridge/overlay/api"
+	"callboard/bridge/robots/published"
 )
 
 // refreshEach is how often the stored arrival time of a repeated event is updated.

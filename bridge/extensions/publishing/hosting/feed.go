@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"callboard/bridge/drive/expiry"
-	"callboard/bridge/extensions/publishing/published"
 	"callboard/bridge/overlay/api"
+	"callboard/bridge/robots/published"
 	"callboard/subscribe/protocol"
 )
 

@@ -5,8 +5,8 @@ import (
 	"maps"
 	"slices"
 
-	"callboard/bridge/extensions/publishing/presses"
 	"callboard/bridge/node/poll"
+	"callboard/bridge/robots/presses"
 	"callboard/internal/deadline"
 )
 

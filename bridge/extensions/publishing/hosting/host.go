@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"callboard/bridge/extensions/publishing/published"
+	"callboard/bridge/robots/published"
 	"callboard/internal/longlock"
 	"callboard/player"
 	"callboard/subscribe/protocol"

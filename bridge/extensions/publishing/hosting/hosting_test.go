@@ -14,9 +14,9 @@ import (
 
 	"callboard/bridge/config"
 	"callboard/bridge/drive/expiry"
-	"callboard/bridge/extensions/publishing/published"
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots"
+	"callboard/bridge/robots/published"
 	"callboard/internal/clock"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"

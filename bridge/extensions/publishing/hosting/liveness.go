@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"callboard/bridge/drive/expiry"
-	"callboard/bridge/extensions/publishing/published"
 	"callboard/bridge/node/poll"
 	"callboard/bridge/overlay/api"
+	"callboard/bridge/robots/published"
 	"callboard/internal/deadline"
 	"callboard/internal/wake"
 	"callboard/player"

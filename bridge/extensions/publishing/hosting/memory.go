@@ -1,7 +1,7 @@
 package hosting
 
 import (
-	"callboard/bridge/extensions/publishing/published"
+	"callboard/bridge/robots/published"
 	"callboard/player"
 	"callboard/subscribe/protocol"
 )

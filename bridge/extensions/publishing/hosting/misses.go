@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"callboard/bridge/extensions/publishing/published"
 	"callboard/bridge/overlay/api"
+	"callboard/bridge/robots/published"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/bridge/extensions/publishing/published"
+	"callboard/bridge/robots/published"
 )
 
 // Obstacle returns a remedy if an unreachable broker or a refused reading keeps a robot's published

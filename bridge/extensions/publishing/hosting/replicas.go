@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"callboard/bridge/extensions/publishing/published"
 	"callboard/bridge/overlay"
 	"callboard/bridge/overlay/api"
+	"callboard/bridge/robots/published"
 	"callboard/internal/deadline"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"callboard/bridge/extensions/publishing/published"
+	"callboard/bridge/robots/published"
 )
 
 // A broker keeps the misses of a session that has left until the hosts have had time to ask.

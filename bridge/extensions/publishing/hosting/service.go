@@ -10,10 +10,10 @@ import (
 	"time"
 
 	"callboard/bridge/drive/expiry"
-	"callboard/bridge/extensions/publishing/published"
-	"callboard/bridge/extensions/standby/shadow"
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots"
+	"callboard/bridge/robots/published"
+	"callboard/bridge/robots/shadow"
 	"callboard/internal/clock"
 	"callboard/subscribe"
 )

@@ -8,10 +8,10 @@ import (
 	"strings"
 	"time"
 
-	"callboard/bridge/extensions/publishing/published"
 	"callboard/bridge/overlay"
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots"
+	"callboard/bridge/robots/published"
 	"callboard/subscribe/proximity"
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/bridge/extensions/publishing/published"
+	"callboard/bridge/robots/published"
 	"callboard/subscribe/protocol"
 )
 

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"callboard/bridge/extensions/standby"
-	"callboard/bridge/extensions/standby/shadow"
+	"callboard/bridge/robots/shadow"
 )
 
 // What a standby makes of what the active tells beside its records: which readings it

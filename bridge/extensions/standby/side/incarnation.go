@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 
 	"callboard/bridge/extensions"
-	"callboard/bridge/extensions/standby/shadow"
+	"callboard/bridge/robots/shadow"
 
 	"golang.org/x/sync/errgroup"
 )

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"callboard/bridge/config"
-	"callboard/bridge/extensions/rules/core"
-	"callboard/bridge/extensions/rules/judge"
+	"callboard/bridge/robots/core"
+	"callboard/bridge/robots/judge"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/subscribe"

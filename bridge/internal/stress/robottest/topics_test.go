@@ -8,8 +8,8 @@ import (
 	"slices"
 	"testing"
 
-	"callboard/bridge/extensions/rules/core"
-	"callboard/bridge/extensions/rules/judge"
+	"callboard/bridge/robots/core"
+	"callboard/bridge/robots/judge"
 	"callboard/internal/testing/soaktest"
 	"callboard/player"
 	"callboard/player/iface"

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"callboard/bridge/drive/holds"
-	"callboard/bridge/extensions/rules/explain"
-	"callboard/bridge/extensions/rules/judge"
+	"callboard/bridge/robots/explain"
+	"callboard/bridge/robots/judge"
 	"callboard/bridge/robots/why"
 	"callboard/subscribe/view"
 )

@@ -7,11 +7,11 @@ import (
 	"time"
 
 	"callboard/bridge/drive/expiry"
-	"callboard/bridge/extensions/standby/shadow"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/node/internal/queue"
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots"
+	"callboard/bridge/robots/shadow"
 	"callboard/subscribe"
 )
 

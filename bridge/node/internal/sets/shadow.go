@@ -4,9 +4,9 @@ import (
 	"maps"
 	"slices"
 
-	"callboard/bridge/extensions/standby/shadow"
 	"callboard/bridge/node/internal/queue"
 	"callboard/bridge/overlay/api"
+	"callboard/bridge/robots/shadow"
 	"callboard/internal/smallmap"
 	"callboard/subscribe"
 )

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"testing"
 
-	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording/query"
+	"callboard/bridge/robots/judge"
 	"callboard/player"
 	"callboard/subscribe/protocol"
 )

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording/query"
+	"callboard/bridge/robots/judge"
 	"callboard/cmd/callboard/internal/commands/cmdclient"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/subscribe/protocol"

@@ -7,11 +7,11 @@ import (
 	"fmt"
 	"time"
 
-	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording"
 	"callboard/bridge/recording/query"
 	"callboard/bridge/recording/replay"
 	"callboard/bridge/recording/search"
+	"callboard/bridge/robots/judge"
 	"callboard/cmd/callboard/internal/commands/cmdclient"
 	"callboard/cmd/callboard/internal/commands/cmdconfig"
 	"callboard/cmd/callboard/internal/commands/cmdresults"

@@ -5,8 +5,8 @@ import (
 	"sync"
 
 	"callboard/bridge/config"
-	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording/query"
+	"callboard/bridge/robots/judge"
 	"callboard/cmd/callboard/internal/commands/cmdresults"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/experiments/experiment"

@@ -7,8 +7,8 @@ import (
 	"maps"
 	"slices"
 
-	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording/search"
+	"callboard/bridge/robots/judge"
 	"callboard/cmd/callboard/internal/commands/cmdresults"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/experiments/experiment"

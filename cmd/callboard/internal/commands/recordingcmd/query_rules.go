@@ -9,8 +9,8 @@ import (
 	"slices"
 	"time"
 
-	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording/search"
+	"callboard/bridge/robots/judge"
 	"callboard/cmd/callboard/internal/commands/cmdclient"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/experiments/clips"

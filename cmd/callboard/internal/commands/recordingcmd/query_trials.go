@@ -9,8 +9,8 @@ import (
 	"strconv"
 	"strings"
 
-	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording/search"
+	"callboard/bridge/robots/judge"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/recordings/runs"
 	"callboard/cmd/callboard/internal/recordings/timepoint"

@@ -4,9 +4,9 @@ import (
 	"maps"
 	"slices"
 
-	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording/query"
 	"callboard/bridge/recording/search"
+	"callboard/bridge/robots/judge"
 	"callboard/internal/phrase"
 )
 

@@ -9,8 +9,8 @@ import (
 
 	"callboard/bridge"
 	"callboard/bridge/config"
-	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording/replay"
+	"callboard/bridge/robots/judge"
 	"callboard/bridge/store"
 	"callboard/cmd/callboard/internal/commands/cmdconfig"
 	"callboard/cmd/callboard/internal/commands/cmdports"

@@ -8,10 +8,10 @@ import (
 	"slices"
 	"time"
 
-	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording/query"
 	"callboard/bridge/recording/replay"
 	"callboard/bridge/recording/search"
+	"callboard/bridge/robots/judge"
 	"callboard/bridge/robots/why"
 	"callboard/cmd/callboard/internal/commands/cmdclient"
 	"callboard/cmd/callboard/internal/commands/cmdconfig"

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"callboard/bridge/extensions/rules/judge"
+	"callboard/bridge/robots/judge"
 	"callboard/cmd/callboard/internal/commands/cmdconfig"
 	"callboard/cmd/callboard/internal/commands/cmdresults"
 	"callboard/cmd/callboard/internal/commands/cmdutil"

@@ -6,7 +6,7 @@ import (
 	"io"
 	"slices"
 
-	"callboard/bridge/extensions/rules/judge"
+	"callboard/bridge/robots/judge"
 	"callboard/cmd/callboard/internal/commands/cmdresults"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/experiments/experiment"

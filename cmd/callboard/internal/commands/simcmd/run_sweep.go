@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/bridge/extensions/rules/judge"
+	"callboard/bridge/robots/judge"
 	"callboard/cmd/callboard/internal/commands/cmdresults"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/experiments/experiment"

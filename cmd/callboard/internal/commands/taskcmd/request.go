@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"callboard/bridge/extensions/tasks/taskbody"
+	"callboard/bridge/extensions/taskbody"
 	callboard "callboard/clients/go"
 	"callboard/cmd/callboard/internal/commands/cmdclient"
 	"callboard/cmd/callboard/internal/commands/cmdutil"

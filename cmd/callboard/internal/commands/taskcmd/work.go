@@ -13,7 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"callboard/bridge/extensions/tasks/taskbody"
+	"callboard/bridge/extensions/taskbody"
 	callboard "callboard/clients/go"
 	"callboard/cmd/callboard/internal/commands/cmdclient"
 	"callboard/cmd/callboard/internal/commands/cmdutil"

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"callboard/bridge/config"
-	"callboard/bridge/extensions/rules/judge"
+	"callboard/bridge/robots/judge"
 	"callboard/cmd/callboard/internal/commands/recordingcmd"
 	"callboard/cmd/callboard/internal/experiments/experiment"
 	"callboard/cmd/callboard/internal/testing/commandtest"

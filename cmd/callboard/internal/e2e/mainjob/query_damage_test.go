@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/bridge/extensions/rules/judge"
+	"callboard/bridge/robots/judge"
 	"callboard/cmd/callboard/internal/commands/recordingcmd"
 	"callboard/cmd/callboard/internal/testing/commandtest"
 )

@@ -1,7 +1,7 @@
 package experiment
 
 import (
-	"callboard/bridge/extensions/rules/judge"
+	"callboard/bridge/robots/judge"
 )
 
 // timeSuffix ends the name of the column with the time at which an Eventually rule was met.

@@ -3,7 +3,7 @@ package experiment
 import (
 	"testing"
 
-	"callboard/bridge/extensions/rules/judge"
+	"callboard/bridge/robots/judge"
 )
 
 func TestArrivalMeanIsOverTheRunsThatArrived(t *testing.T) {

@@ -9,8 +9,8 @@ import (
 	"io"
 	"time"
 
-	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording"
+	"callboard/bridge/robots/judge"
 	"callboard/cmd/callboard/internal/experiments/clips"
 	"callboard/cmd/callboard/internal/experiments/fault"
 	"callboard/cmd/callboard/internal/experiments/stage"

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"callboard/bridge/config"
-	"callboard/bridge/extensions/rules/judge"
+	"callboard/bridge/robots/judge"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/player"
 	"callboard/player/iface"

@@ -7,10 +7,10 @@ import (
 	"slices"
 
 	"callboard/bridge/config"
-	"callboard/bridge/extensions/rules/core"
-	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording/query"
 	"callboard/bridge/robots"
+	"callboard/bridge/robots/core"
+	"callboard/bridge/robots/judge"
 	"callboard/cmd/callboard/internal/experiments/clips"
 	"callboard/cmd/callboard/internal/experiments/limiting"
 	"callboard/player"

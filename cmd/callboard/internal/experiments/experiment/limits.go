@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"callboard/bridge/config"
-	"callboard/bridge/extensions/rules/core"
 	"callboard/bridge/robots"
+	"callboard/bridge/robots/core"
 	"callboard/subscribe/input"
 )
 

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"callboard/bridge/extensions/rules/judge"
+	"callboard/bridge/robots/judge"
 	"callboard/internal/phrase"
 	"callboard/subscribe"
 )

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"callboard/bridge/config"
-	"callboard/bridge/extensions/rules/judge"
+	"callboard/bridge/robots/judge"
 	"callboard/cmd/callboard/internal/experiments/clips"
 	"callboard/cmd/callboard/internal/experiments/limiting"
 	"callboard/internal/safetext"

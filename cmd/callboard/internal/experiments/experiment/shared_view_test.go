@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/bridge/extensions/rules/judge"
+	"callboard/bridge/robots/judge"
 	callboard "callboard/clients/go"
 )
 

@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"callboard/bridge/config"
-	"callboard/bridge/extensions/rules/core"
-	"callboard/bridge/extensions/rules/judge"
+	"callboard/bridge/robots/core"
+	"callboard/bridge/robots/judge"
 )
 
 // Why a limit applies.

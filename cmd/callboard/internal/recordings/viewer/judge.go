@@ -3,10 +3,10 @@ package viewer
 import (
 	"context"
 
-	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording"
 	"callboard/bridge/recording/query"
 	"callboard/bridge/recording/search"
+	"callboard/bridge/robots/judge"
 	"callboard/cmd/callboard/internal/recordings/runs"
 	fileproblem "callboard/internal/problem"
 )

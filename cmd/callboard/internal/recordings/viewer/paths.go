@@ -5,9 +5,9 @@ import (
 	"math"
 	"slices"
 
-	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording/query"
 	"callboard/bridge/recording/search"
+	"callboard/bridge/robots/judge"
 	"callboard/subscribe/view"
 )
 

@@ -9,9 +9,9 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/bridge/extensions/rules/judge"
 	"callboard/bridge/recording/query"
 	"callboard/bridge/recording/search"
+	"callboard/bridge/robots/judge"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/view"

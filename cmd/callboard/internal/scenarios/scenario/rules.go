@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/bridge/extensions/rules/judge"
+	"callboard/bridge/robots/judge"
 	"callboard/internal/problem"
 )
 
