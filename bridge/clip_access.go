@@ -15,7 +15,7 @@ import (
 
 	"callboard/bridge/clientapi"
 	"callboard/bridge/config"
-	"callboard/bridge/extensions/rules/clip/clipview"
+	"callboard/bridge/extensions/clip/clipview"
 	"callboard/bridge/push"
 	"callboard/bridge/recording"
 	"callboard/bridge/robots"

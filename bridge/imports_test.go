@@ -43,7 +43,7 @@ var libraryImports = []string{"subscribe/protocol", "internal/cborhead", "intern
 const extensionImports = 35
 
 // pure rooms know no clock, socket, goroutine or file: values in, values out.
-var pure = []string{"cmd/callboard/internal/scenarios/setup", "internal/problem", "internal/charset", "internal/lexer", "bridge/link/adhoc", "bridge/extensions/rules/clip", "internal/smallmap", "bridge/robots/backlog", "bridge/robots/blind", "bridge/robots/explain", "bridge/robots/fairness", "bridge/robots/layout", "bridge/drive/motion", "bridge/link/sendqueue", "bridge/link/multicast", "bridge/overlay", "bridge/extensions/standby", "bridge/robots/why", "subscribe", "sim", "player", "player/xdr", "subscribe/input", "player/iface", "bridge/extensions/ros/messages",
+var pure = []string{"cmd/callboard/internal/scenarios/setup", "internal/problem", "internal/charset", "internal/lexer", "bridge/link/adhoc", "bridge/extensions/clip", "internal/smallmap", "bridge/robots/backlog", "bridge/robots/blind", "bridge/robots/explain", "bridge/robots/fairness", "bridge/robots/layout", "bridge/drive/motion", "bridge/link/sendqueue", "bridge/link/multicast", "bridge/overlay", "bridge/extensions/standby", "bridge/robots/why", "subscribe", "sim", "player", "player/xdr", "subscribe/input", "player/iface", "bridge/extensions/ros/messages",
 	"bridge/robots/core", "bridge/robots/judge", "bridge/recording/query", "internal/cborhead", "internal/decimal"}
 
 // impure are the packages that a pure room may not import.
@@ -159,7 +159,7 @@ var wallClock = map[string]string{
 	"bridge/node/internal/listing/list.go":                   "told: since when a link is up",
 	"bridge/alive.go":                                        "when the previous process last ran",
 	"bridge/reload.go":                                       "a certificate's expiry, as a metric",
-	"bridge/extensions/rules/clip/clipwriter/list.go":        "the time of a clip, for listings",
+	"bridge/extensions/clip/clipwriter/list.go":              "the time of a clip, for listings",
 	"bridge/recording/search/file.go":                        "recorded arrival times, to merge files",
 	"bridge/recording/damage.go":                             "recorded arrival times",
 	"bridge/recording/replay/annotation.go":                  "recorded arrival times, beside the stamps",

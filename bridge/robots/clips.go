@@ -1,6 +1,6 @@
 package robots
 
-import "callboard/bridge/extensions/rules/clip/clipwriter"
+import "callboard/bridge/extensions/clip/clipwriter"
 
 // Clip describes a file that a rule has recorded.
 type Clip = clipwriter.Clip

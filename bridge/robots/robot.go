@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"callboard/bridge/drive/pilot"
-	"callboard/bridge/extensions/rules/clip/clipwriter"
+	"callboard/bridge/extensions/clip/clipwriter"
 	"callboard/bridge/robots/core"
 	"callboard/bridge/robots/explain"
 	"callboard/bridge/robots/memory"

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"callboard/bridge/extensions/rules/clip"
+	"callboard/bridge/extensions/clip"
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots/layout"
 	"callboard/bridge/robots/shadow"

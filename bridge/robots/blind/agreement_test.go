@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"callboard/bridge/config"
-	"callboard/bridge/extensions/rules/clip"
+	"callboard/bridge/extensions/clip"
 	"callboard/bridge/recording/query"
 	"callboard/bridge/robots/blind"
 	"callboard/bridge/robots/judge"

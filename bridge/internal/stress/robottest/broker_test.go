@@ -10,7 +10,7 @@ import (
 	"callboard/bridge/drive/holds"
 	"callboard/bridge/drive/motion"
 	"callboard/bridge/drive/sender"
-	"callboard/bridge/extensions/rules/clip"
+	"callboard/bridge/extensions/clip"
 	"callboard/bridge/robots/core"
 	"callboard/bridge/robots/judge"
 	"callboard/bridge/robots/layout"

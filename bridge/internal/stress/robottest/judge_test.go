@@ -5,7 +5,7 @@ import (
 	"math"
 	"slices"
 
-	"callboard/bridge/extensions/rules/clip"
+	"callboard/bridge/extensions/clip"
 	"callboard/bridge/recording/query"
 	"callboard/bridge/robots/judge"
 	"callboard/player"

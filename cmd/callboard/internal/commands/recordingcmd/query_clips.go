@@ -3,7 +3,7 @@ package recordingcmd
 import (
 	"fmt"
 
-	"callboard/bridge/extensions/rules/clip/folder"
+	"callboard/bridge/extensions/clip/folder"
 	"callboard/bridge/recording/query"
 	"callboard/bridge/recording/search"
 	"callboard/cmd/callboard/internal/commands/cmdutil"

@@ -10,8 +10,8 @@ import (
 	"sync"
 
 	"callboard/bridge/config"
-	"callboard/bridge/extensions/rules/clip"
-	"callboard/bridge/extensions/rules/clip/folder"
+	"callboard/bridge/extensions/clip"
+	"callboard/bridge/extensions/clip/folder"
 	"callboard/bridge/recording"
 	"callboard/bridge/recording/query"
 	"callboard/bridge/robots/core"

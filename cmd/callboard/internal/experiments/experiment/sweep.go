@@ -11,7 +11,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"callboard/bridge/extensions/rules/clip/folder"
+	"callboard/bridge/extensions/clip/folder"
 	"callboard/cmd/callboard/internal/experiments/clips"
 )
 

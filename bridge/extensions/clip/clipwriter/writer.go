@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"callboard/bridge/config"
-	"callboard/bridge/extensions/rules/clip"
-	"callboard/bridge/extensions/rules/clip/folder"
+	"callboard/bridge/extensions/clip"
+	"callboard/bridge/extensions/clip/folder"
 	"callboard/bridge/recording"
 	"callboard/internal/lograte"
 	"callboard/internal/metric"

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"callboard/bridge/extensions/rules/clip"
-	"callboard/bridge/extensions/rules/clip/folder"
+	"callboard/bridge/extensions/clip"
+	"callboard/bridge/extensions/clip/folder"
 	"callboard/internal/wake"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"callboard/bridge/extensions/rules/clip/folder"
+	"callboard/bridge/extensions/clip/folder"
 )
 
 func TestLostSkipsWrittenClips(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"callboard/bridge/config"
-	"callboard/bridge/extensions/rules/clip"
+	"callboard/bridge/extensions/clip"
 	"callboard/bridge/recording"
 	"callboard/internal/mcap"
 	"callboard/player"

@@ -4,7 +4,7 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"callboard/bridge/extensions/rules/clip"
+	"callboard/bridge/extensions/clip"
 	"callboard/player"
 	"callboard/subscribe/view"
 )

@@ -12,8 +12,8 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"callboard/bridge/config"
-	"callboard/bridge/extensions/rules/clip"
-	"callboard/bridge/extensions/rules/clip/folder"
+	"callboard/bridge/extensions/clip"
+	"callboard/bridge/extensions/clip/folder"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/subscribe/view"

@@ -15,7 +15,7 @@ import (
 	"sync"
 	"time"
 
-	"callboard/bridge/extensions/rules/clip"
+	"callboard/bridge/extensions/clip"
 	"callboard/bridge/recording"
 )
 

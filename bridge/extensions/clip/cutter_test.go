@@ -11,7 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"callboard/bridge/config"
-	"callboard/bridge/extensions/rules/clip"
+	"callboard/bridge/extensions/clip"
 	"callboard/bridge/recording"
 	"callboard/player"
 	"callboard/player/iface"
