@@ -225,18 +225,14 @@ func (b *Bridge) scenario(grant clientapi.Grant) ([]byte, error) {
 
 func (b *Bridge) newPush(broker clientapi.Broker) error {
 	c := b.config.Config
-	usesProximity := func(condition string) bool {
-		program, problem := b.settings.Load().compiler.Condition(condition)
-		return problem == nil && program.UsesProximity()
-	}
-	schema := func(expression string) map[string]any { return b.settings.Load().compiler.JSONSchema(expression) }
 	p := push.Config{
 		Broker: broker, ID: c.Broker.ID, Listener: b.listener, Tokens: tokens(c.Tokens),
-		Page: b.config.Page, World: b.plan, Grid: b.grid, Words: b.words, Scenario: b.scenario, Schema: schema, UsesProximity: usesProximity, LookBack: b.lookBack, Why: b.why, Peers: b.peers, Extra: map[string]func() any{}, Actions: map[string]Action{}, Ready: b.ready, Metrics: b.metrics, Logger: b.config.Logger,
+		Page: b.config.Page, World: b.plan, Words: b.words, Scenario: b.scenario, LookBack: b.lookBack, Why: b.why, Peers: b.peers, Extra: map[string]func() any{}, Actions: map[string]Action{}, Ready: b.ready, Metrics: b.metrics, Logger: b.config.Logger,
 		MaxSessions: c.Limits.Connections, MaxSubscriptions: c.Limits.ClientSubscriptions, Memory: c.Limits.Memory, Hosts: hosts(c.Broker.URL), Origins: c.Broker.Origins,
 		RequirePongs: c.Broker.RequirePongs, Clips: &b.clips, WindowBytes: overlay.WindowBytes(c.Limits.Inbox.Bytes),
 		MayHavePeers: b.mayHavePeers,
 	}
+	b.addROSDialects(&p)
 	maps.Copy(p.Extra, b.config.Extra)
 	maps.Copy(p.Actions, b.config.Actions)
 	if b.role != nil {

@@ -6,8 +6,13 @@ import (
 	"slices"
 	"sync"
 
+	"callboard/bridge/clientapi"
 	"callboard/bridge/config"
+	"callboard/bridge/extensions/ros/foxglove"
+	"callboard/bridge/extensions/ros/rosbridge"
+	"callboard/bridge/extensions/ros/rosgraph"
 	"callboard/bridge/extensions/ros/roslive"
+	"callboard/bridge/push"
 	"callboard/bridge/robots"
 	"callboard/bridge/robots/members"
 	"callboard/internal/wake"
@@ -198,4 +203,19 @@ func (s *rosSource) attach(server *robots.Server, refused func() []string) {
 		report.Warnings = append(report.Warnings, refused()...)
 		return report
 	}
+}
+
+// addROSDialects lets ROS programs and Foxglove connect to the server of the clients.
+func (b *Bridge) addROSDialects(server *push.Config) {
+	usesProximity := func(condition string) bool {
+		program, problem := b.settings.Load().compiler.Condition(condition)
+		return problem == nil && program.UsesProximity()
+	}
+	schema := func(expression string) map[string]any { return b.settings.Load().compiler.JSONSchema(expression) }
+	graph := rosgraph.New(rosgraph.Config{Broker: server.Broker, World: b.plan, Grid: b.grid, UsesProximity: usesProximity, Logger: server.Logger})
+	server.Dialects = map[string]clientapi.Dialect{
+		"/rosbridge": rosbridge.New(graph, server.MaxSubscriptions),
+		"/foxglove":  foxglove.New(graph, "callboard "+server.ID, server.MaxSubscriptions, schema),
+	}
+	server.RunDialects = func(ctx context.Context) { _ = graph.Run(ctx) } // it ends only with ctx
 }

@@ -90,7 +90,7 @@ func TestAnyDialect(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			over := make(chan struct{})
-			tt.config.dialects = map[string]clientapi.Dialect{"/ws": pair{over}}
+			tt.config.Dialects = map[string]clientapi.Dialect{"/ws": pair{over}}
 			tt.config.Tokens = labTokens
 			s := start(t, tt.config)
 			if tt.config.TLS == nil {

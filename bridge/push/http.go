@@ -29,7 +29,7 @@ func (s *Server) handler() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) { text(w, http.StatusOK, "ok\n") })
 	mux.HandleFunc("GET /readyz", s.readyz)
-	for path, dialect := range s.config.dialects {
+	for path, dialect := range s.config.Dialects {
 		mux.Handle("GET "+path, s.ours(s.webSocket(dialect)))
 	}
 	if s.config.Pair != nil {
@@ -212,7 +212,7 @@ func (s *Server) isOurName(host string) bool {
 // given is false if there is none at all.
 func (s *Server) shown(r *http.Request) (c credential, ok, given bool) {
 	header, secret := r.Header.Get("Authorization"), ""
-	if header == "" && s.config.dialects[r.URL.Path] != nil {
+	if header == "" && s.config.Dialects[r.URL.Path] != nil {
 		secret = r.URL.Query().Get("token")
 	}
 	if scheme, rest, _ := strings.Cut(header, " "); strings.EqualFold(scheme, "Bearer") {

@@ -11,12 +11,11 @@ import (
 
 	"callboard/bridge/clientapi"
 	"callboard/bridge/drive/sender"
-	"callboard/bridge/extensions/ros/rosgraph"
 	"callboard/subscribe/protocol"
 )
 
 // takeLease is how long a take outlasts its last renewal.
-const takeLease = rosgraph.DriveTime
+const takeLease = 1500 * time.Millisecond
 
 // ties are the robots at which a session has a take or a goal. The session polls each with
 // sender.Renew, which extends the take and reveals pauses, and releases each when it ends.

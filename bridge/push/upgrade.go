@@ -32,7 +32,7 @@ func (s *Server) routeUpgrades(next http.Handler) http.Handler {
 // dialectPath returns the path of the first known subprotocol. rosbridge has no subprotocol.
 func (s *Server) dialectPath(offered []string) string {
 	for _, name := range offered {
-		for path, dialect := range s.config.dialects {
+		for path, dialect := range s.config.Dialects {
 			if chosen, _ := dialect.Choose([]string{name}); chosen != "" {
 				return path
 			}

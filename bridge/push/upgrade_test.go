@@ -2,12 +2,18 @@ package push
 
 import (
 	"bytes"
+	"context"
 	"net/http"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/gorilla/websocket"
+
+	"callboard/bridge/clientapi"
+	"callboard/bridge/extensions/ros/foxglove"
+	"callboard/bridge/extensions/ros/rosbridge"
+	"callboard/bridge/extensions/ros/rosgraph"
 )
 
 // maskedFrame builds a client's final frame with a key of zeros.
@@ -67,7 +73,13 @@ func TestSubprotocolsOnSeveralLines(t *testing.T) {
 }
 
 func TestUpgradeAtRoot(t *testing.T) {
-	s := start(t, Config{Tokens: labTokens})
+	broker := newFakeBroker()
+	graph := rosgraph.New(rosgraph.Config{Broker: broker})
+	s := start(t, Config{
+		Broker: broker, Tokens: labTokens,
+		Dialects:    map[string]clientapi.Dialect{"/rosbridge": rosbridge.New(graph, 10), "/foxglove": foxglove.New(graph, "callboard", 10, nil)},
+		RunDialects: func(ctx context.Context) { _ = graph.Run(ctx) },
+	})
 	root := "ws://" + s.addr + "/?token="
 	for _, c := range []struct {
 		subprotocol, send, want string
