@@ -15,6 +15,7 @@ import (
 	"callboard/bridge/push"
 	"callboard/bridge/robots"
 	"callboard/bridge/robots/members"
+	"callboard/bridge/robots/rosrobot"
 	"callboard/internal/wake"
 	"callboard/player"
 )
@@ -198,7 +199,7 @@ func (s *rosSource) attach(server *robots.Server, refused func() []string) {
 	server.ROSSource = s.Source
 	server.Dial = s.Dialer(server.Robot)
 	server.Drive = func(robot string) robots.Drive { return s.Drive(robot) }
-	server.ROS = func(robot string) *roslive.Report {
+	server.ROS = func(robot string) *rosrobot.Report {
 		report := s.Report(robot)
 		report.Warnings = append(report.Warnings, refused()...)
 		return report

@@ -18,7 +18,6 @@ import (
 	"callboard/bridge/drive/holds"
 	"callboard/bridge/drive/ledger"
 	"callboard/bridge/extensions/clip/clipwriter"
-	"callboard/bridge/extensions/ros/roslive"
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/recording"
 	"callboard/bridge/robots/annotate"
@@ -27,6 +26,7 @@ import (
 	"callboard/bridge/robots/members"
 	"callboard/bridge/robots/poses"
 	"callboard/bridge/robots/redial"
+	"callboard/bridge/robots/rosrobot"
 	"callboard/bridge/robots/shadow"
 	"callboard/internal/clock"
 	"callboard/internal/lograte"
@@ -63,9 +63,9 @@ type Server struct {
 	// Drive returns the base of each robot, if they are ROS robots. Default: commands go to the server.
 	Drive func(robot string) Drive
 	// ROS describes each robot's topics, if they are ROS robots.
-	ROS func(robot string) *roslive.Report
-	// ROSSource measures the link and remembers the sensors, if Robot is a ROS robot.
-	ROSSource *roslive.Source
+	ROS func(robot string) *rosrobot.Report
+	// ROSSource measures the link and remembers the sensors, if Robot is a ROS robot. Otherwise it is nil.
+	ROSSource rosrobot.Source
 	// Relay takes what the server sends as it comes, beside the matching; nil:
 	// nobody. Attach is told which session it is that Relay belongs to.
 	Relay  client.Relay
@@ -418,7 +418,7 @@ type Robot struct {
 	Paused         bool `json:"paused,omitempty"`          // its simulator or replay is
 	Published      bool `json:"published,omitempty"`       // it has publishers and no Player server
 
-	ROS *roslive.Report `json:"ros,omitempty"` // nil: it is not a ROS robot
+	ROS *rosrobot.Report `json:"ros,omitempty"` // nil: it is not a ROS robot
 
 	// ClockWarning describes an undeclared sensor that has always been behind its server's clock.
 	ClockWarning string `json:"clock_warning,omitempty"`

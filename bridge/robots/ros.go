@@ -4,9 +4,9 @@ import (
 	"slices"
 	"time"
 
-	"callboard/bridge/extensions/ros/roslive"
 	"callboard/bridge/robots/members"
 	"callboard/bridge/robots/memory"
+	"callboard/bridge/robots/rosrobot"
 	"callboard/player"
 	"callboard/subscribe"
 	"callboard/subscribe/view"
@@ -67,7 +67,7 @@ func (r *robot) measureLink(roundTrip time.Duration) {
 
 // takePong passes a round trip to the bridge through the Player connection, so that it follows
 // the readings that came before it.
-func (s *session) takePong(trip roslive.RoundTrip) {
+func (s *session) takePong(trip rosrobot.RoundTrip) {
 	s.pong.Store(&trip)
 	s.client.AskClock()
 }

@@ -12,13 +12,13 @@ import (
 	"callboard/bridge/drive/pilot"
 	"callboard/bridge/drive/planners"
 	"callboard/bridge/extensions/clip/clipwriter"
-	"callboard/bridge/extensions/ros/roslive"
 	"callboard/bridge/robots/annotate"
 	"callboard/bridge/robots/core"
 	"callboard/bridge/robots/layout"
 	"callboard/bridge/robots/memory"
 	"callboard/bridge/robots/poses"
 	"callboard/bridge/robots/redial"
+	"callboard/bridge/robots/rosrobot"
 	"callboard/bridge/robots/shadow"
 	"callboard/internal/repeats"
 	"callboard/internal/smallmap"
@@ -48,7 +48,7 @@ type session struct {
 	outcomes  planners.Outcomes
 	redial    *redial.Server // nil for a ROS or published robot
 
-	pong atomic.Pointer[roslive.RoundTrip] // of a ROS bridge, until takeClock takes it
+	pong atomic.Pointer[rosrobot.RoundTrip] // of a ROS bridge, until takeClock takes it
 
 	decoded time.Time    // when the newest message was
 	raw     []byte       // its body

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"callboard/bridge/extensions/ros/toplayer"
+	"callboard/bridge/robots/rosrobot"
 	"callboard/internal/deadline"
 	"callboard/player"
 )
@@ -124,7 +125,7 @@ func (l *link) rearrange() {
 	}
 	earlier := l.ports
 	l.ports = ports
-	reports := map[string]Report{}
+	reports := map[string]rosrobot.Report{}
 	for name, p := range ports {
 		reports[name] = l.report(named[name], l.reviewDrive(name, p, named[name], earlier[name] != nil))
 	}
@@ -252,15 +253,15 @@ func (l *link) reviewDrive(name string, p *port, robot *toplayer.LiveRobot, exis
 	return warnings
 }
 
-func (l *link) report(robot *toplayer.LiveRobot, warnings []string) Report {
-	report := Report{Namespace: robot.Namespace, Warnings: slices.Concat(l.warnings, warnings)}
+func (l *link) report(robot *toplayer.LiveRobot, warnings []string) rosrobot.Report {
+	report := rosrobot.Report{Namespace: robot.Namespace, Warnings: slices.Concat(l.warnings, warnings)}
 	if c := &l.source.config; c.Robot != "" && c.Robot != robot.Name && c.Namespace == "" && robot.Namespace != "/" {
 		report.Warnings = append(report.Warnings, fmt.Sprintf("%s stands for the robot in %s, which was the only one; to confirm that, set namespace = %[2]q in [[ros]]", c.Robot, robot.Namespace))
 	}
 	drive := l.source.config.Drive
 	for _, m := range robot.Topics {
 		t := l.topics[m.Device.Index]
-		row := TopicReport{Topic: t.name, Type: t.messageType, Use: string(m.Use), Frame: m.Frame}
+		row := rosrobot.TopicReport{Topic: t.name, Type: t.messageType, Use: string(m.Use), Frame: m.Frame}
 		switch {
 		case m.Sensor != nil:
 			row.Device = m.Sensor.Addr.String()

@@ -3,29 +3,14 @@ package roslive
 import (
 	"slices"
 	"time"
+
+	"callboard/bridge/robots/rosrobot"
 )
 
 const (
 	problemTime = time.Minute // for which a problem is listed
 	maxProblems = 16
 )
-
-// Report describes what a bridge offers for one robot.
-type Report struct {
-	Namespace string        `json:"namespace,omitempty"`
-	Topics    []TopicReport `json:"topics,omitempty"`
-	Warnings  []string      `json:"warnings,omitempty"`
-}
-
-// TopicReport says what becomes of a topic. Conditions can name any of them with topic().
-type TopicReport struct {
-	Topic  string `json:"topic"`
-	Type   string `json:"type"`
-	Use    string `json:"use"`              // "readings", "transforms", "pose", "input", "output" or "skipped"
-	Device string `json:"device,omitempty"` // of its readings, such as "laser:0"
-	Frame  string `json:"frame,omitempty"`  // of Device, if the topic has a report for each of several
-	Reason string `json:"reason,omitempty"` // why it is skipped
-}
 
 // recentProblem is the latest problem of one kind.
 type recentProblem struct {
@@ -34,7 +19,7 @@ type recentProblem struct {
 }
 
 // Report describes a robot as it is now.
-func (s *Source) Report(robot string) *Report {
+func (s *Source) Report(robot string) *rosrobot.Report {
 	driving := s.Drive(robot).Warnings()
 	s.mu.Lock()
 	defer s.mu.Unlock()

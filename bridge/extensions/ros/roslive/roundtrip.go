@@ -3,6 +3,8 @@ package roslive
 import (
 	"sync"
 	"time"
+
+	"callboard/bridge/robots/rosrobot"
 )
 
 const (
@@ -13,23 +15,12 @@ const (
 	longestBacklog = 10 * time.Minute
 )
 
-// RoundTrip is a measurement of the link to a bridge.
-type RoundTrip struct {
-	Ended time.Time
-	// Duration is that of a ping, as if it had waited in the bridge's queue of messages.
-	// All that the bridge had received that long before Ended has arrived.
-	Duration time.Duration
-	Quickest time.Duration // of the connection's pings
-	// Simulated says that the robot's stamps are simulated, so they may run slowly or stand still.
-	Simulated bool
-}
-
 // meter measures the round trips of one connection. The pongs of foxglove_bridge 3 overtake its
 // queue of messages, so the wait in that queue is taken from their receive times.
 type meter struct {
 	mu      sync.Mutex
-	latest  RoundTrip                  // zero before the first pong
-	waiting map[string]func(RoundTrip) // for the next, by robot
+	latest  rosrobot.RoundTrip                  // zero before the first pong
+	waiting map[string]func(rosrobot.RoundTrip) // for the next, by robot
 
 	received int64         // ns, of the latest message
 	arrived  time.Time     // of that
@@ -117,7 +108,7 @@ func (m *meter) takePong(now time.Time, took, quickest time.Duration) {
 		took = max(took, quickest+m.queued)
 	}
 	m.isRecent = false
-	trip := RoundTrip{Ended: now, Duration: took, Quickest: quickest}
+	trip := rosrobot.RoundTrip{Ended: now, Duration: took, Quickest: quickest}
 	m.latest = trip
 	waiting := m.waiting
 	m.waiting = nil
@@ -128,18 +119,18 @@ func (m *meter) takePong(now time.Time, took, quickest time.Duration) {
 }
 
 // await has done called at the next pong. It reports whether nobody else was waiting.
-func (m *meter) await(robot string, done func(RoundTrip)) (isFirst bool) {
+func (m *meter) await(robot string, done func(rosrobot.RoundTrip)) (isFirst bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	isFirst = m.waiting == nil
 	if isFirst {
-		m.waiting = map[string]func(RoundTrip){}
+		m.waiting = map[string]func(rosrobot.RoundTrip){}
 	}
 	m.waiting[robot] = done
 	return isFirst
 }
 
-func (m *meter) latestTrip() RoundTrip {
+func (m *meter) latestTrip() rosrobot.RoundTrip {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	return m.latest
@@ -154,13 +145,13 @@ func (s *Source) portOf(robot string) *port {
 // Ping measures the link to a robot's bridge. Requests to the robot's Player server do not, because
 // they are answered in this process. done replaces the robot's earlier one, must not block, and is not
 // called if the connection ends first.
-func (s *Source) Ping(robot string, done func(RoundTrip)) {
+func (s *Source) Ping(robot string, done func(rosrobot.RoundTrip)) {
 	p := s.portOf(robot)
 	if p == nil {
 		return
 	}
 	conn := p.link.conn
-	isFirst := conn.meter.await(robot, func(trip RoundTrip) {
+	isFirst := conn.meter.await(robot, func(trip rosrobot.RoundTrip) {
 		_, relaysClock := conn.Time()
 		trip.Simulated = relaysClock || p.hasOtherClock.Load()
 		done(trip)
@@ -172,9 +163,9 @@ func (s *Source) Ping(robot string, done func(RoundTrip)) {
 
 // LatestRoundTrip returns the latest measurement of the link to a robot's bridge, without Simulated.
 // It is zero while the robot is away.
-func (s *Source) LatestRoundTrip(robot string) RoundTrip {
+func (s *Source) LatestRoundTrip(robot string) rosrobot.RoundTrip {
 	if p := s.portOf(robot); p != nil {
 		return p.link.conn.meter.latestTrip()
 	}
-	return RoundTrip{}
+	return rosrobot.RoundTrip{}
 }

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"callboard/bridge/extensions/ros/toplayer"
+	"callboard/bridge/robots/rosrobot"
 	"callboard/internal/deadline"
 	"callboard/internal/rosdef"
 )
@@ -77,7 +78,7 @@ type Source struct {
 	simulated  bool
 	names      []string
 	drives     map[string]*Drive
-	reports    map[string]Report
+	reports    map[string]rosrobot.Report
 	problems   []recentProblem
 	changed    chan struct{} // closed and replaced when ports or failure change
 }
@@ -146,7 +147,7 @@ func (s *Source) setFailure(err error) {
 }
 
 // setPorts takes the robots of the connection.
-func (s *Source) setPorts(ports map[string]*port, reports map[string]Report, identities map[string]toplayer.Identity, simulated bool) {
+func (s *Source) setPorts(ports map[string]*port, reports map[string]rosrobot.Report, identities map[string]toplayer.Identity, simulated bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.failure = nil

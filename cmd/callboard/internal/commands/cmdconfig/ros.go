@@ -8,6 +8,7 @@ import (
 
 	"callboard/bridge/config"
 	"callboard/bridge/extensions/ros/roslive"
+	"callboard/bridge/robots/rosrobot"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 
 	"github.com/urfave/cli/v2"
@@ -52,7 +53,7 @@ func OpenBridge(ctx context.Context, reading roslive.Config) (source *roslive.So
 }
 
 // TopicLabel names a topic, with the frame of the sensor if it has several.
-func TopicLabel(t roslive.TopicReport) string {
+func TopicLabel(t rosrobot.TopicReport) string {
 	if t.Frame == "" {
 		return t.Topic
 	}
