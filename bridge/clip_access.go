@@ -18,7 +18,6 @@ import (
 	"callboard/bridge/extensions/clip/clipview"
 	"callboard/bridge/push"
 	"callboard/bridge/recording"
-	"callboard/bridge/robots"
 	"callboard/internal/problem"
 	"callboard/player"
 	"callboard/subscribe/protocol"
@@ -44,7 +43,7 @@ type clips struct {
 	found   atomic.Pointer[foundClip]
 
 	mu       sync.Mutex // held during a survey, so that surveys use at most one CPU
-	surveyed map[robots.Clip]clipContents
+	surveyed map[clientapi.Clip]clipContents
 }
 
 // clipContents is what a token must cover to open a clip.
@@ -54,11 +53,11 @@ type clipContents struct {
 }
 
 type foundClip struct {
-	clip robots.Clip
+	clip clientapi.Clip
 	at   time.Time
 }
 
-func (c *clips) List(grant clientapi.Grant) ([]robots.Clip, error) {
+func (c *clips) List(grant clientapi.Grant) ([]clientapi.Clip, error) {
 	l := c.bridge.life.Load()
 	switch {
 	case !grant.Subscribe:
@@ -66,10 +65,10 @@ func (c *clips) List(grant clientapi.Grant) ([]robots.Clip, error) {
 	case l == nil:
 		return nil, &protocol.Problem{Code: protocol.Unavailable, Message: "this broker is not active"}
 	}
-	return slices.DeleteFunc(append([]robots.Clip{}, l.robots.Clips()...), func(one robots.Clip) bool { return !grant.Allows(one.Robot) }), nil
+	return slices.DeleteFunc(l.clipWriter.List(), func(one clientapi.Clip) bool { return !grant.Allows(one.Robot) }), nil
 }
 
-func (c *clips) Find(ctx context.Context, name string, grant clientapi.Grant) (robots.Clip, error) {
+func (c *clips) Find(ctx context.Context, name string, grant clientapi.Grant) (clientapi.Clip, error) {
 	clip, err := c.lookUp(name, grant)
 	if err != nil || grant.AllRobots() {
 		return clip, err
@@ -77,33 +76,33 @@ func (c *clips) Find(ctx context.Context, name string, grant clientapi.Grant) (r
 	inside, err := c.contentsOf(ctx, clip)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return robots.Clip{}, push.ErrNoClip
+		return clientapi.Clip{}, push.ErrNoClip
 	case err != nil:
-		return robots.Clip{}, fmt.Errorf("reading the clip: %w", err)
+		return clientapi.Clip{}, fmt.Errorf("reading the clip: %w", err)
 	case inside.hasForeignTopic:
-		return robots.Clip{}, &protocol.Problem{Code: protocol.Forbidden, Message: "the clip includes a topic of another robot, so it needs a token for all robots"}
+		return clientapi.Clip{}, &protocol.Problem{Code: protocol.Forbidden, Message: "the clip includes a topic of another robot, so it needs a token for all robots"}
 	case slices.ContainsFunc(inside.robots, func(robot string) bool { return !grant.Allows(robot) }):
-		return robots.Clip{}, &protocol.Problem{Code: protocol.Forbidden, Message: "the clip includes robots that the token does not allow"}
+		return clientapi.Clip{}, &protocol.Problem{Code: protocol.Forbidden, Message: "the clip includes robots that the token does not allow"}
 	}
 	return clip, nil
 }
 
 // lookUp reuses a recent result, because a viewer makes many requests and List reads folders.
-func (c *clips) lookUp(name string, grant clientapi.Grant) (robots.Clip, error) {
+func (c *clips) lookUp(name string, grant clientapi.Grant) (clientapi.Clip, error) {
 	const reuseFor = time.Second
 	if last := c.found.Load(); last != nil && last.clip.Name == name && time.Since(last.at) < reuseFor && grant.Subscribe && grant.Allows(last.clip.Robot) {
 		return last.clip, nil
 	}
 	all, err := c.List(grant)
-	if i := slices.IndexFunc(all, func(one robots.Clip) bool { return one.Name == name }); i >= 0 {
+	if i := slices.IndexFunc(all, func(one clientapi.Clip) bool { return one.Name == name }); i >= 0 {
 		c.found.Store(&foundClip{all[i], time.Now()})
 		return all[i], nil
 	}
-	return robots.Clip{}, cmp.Or(err, push.ErrNoClip)
+	return clientapi.Clip{}, cmp.Or(err, push.ErrNoClip)
 }
 
 // contentsOf reads the file, because the rule may have changed since it was written.
-func (c *clips) contentsOf(ctx context.Context, clip robots.Clip) (clipContents, error) {
+func (c *clips) contentsOf(ctx context.Context, clip clientapi.Clip) (clipContents, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if contents, ok := c.surveyed[clip]; ok {
@@ -126,7 +125,7 @@ func (c *clips) contentsOf(ctx context.Context, clip robots.Clip) (clipContents,
 		return clipContents{}, err
 	}
 	if c.surveyed == nil || len(c.surveyed) == maxSurveyed {
-		c.surveyed = map[robots.Clip]clipContents{}
+		c.surveyed = map[clientapi.Clip]clipContents{}
 	}
 	c.surveyed[clip] = contents
 	return contents, nil
@@ -154,7 +153,7 @@ func hasForeignTopic(ctx context.Context, file *recording.File) (bool, error) {
 	return false, ctx.Err()
 }
 
-func (c *clips) View(ctx context.Context, clip robots.Clip, opening string) (net.Conn, error) {
+func (c *clips) View(ctx context.Context, clip clientapi.Clip, opening string) (net.Conn, error) {
 	view := c.bridge.config.ViewClip
 	if view == nil {
 		return nil, &protocol.Problem{Code: protocol.NotFound, Message: "this broker has no viewer; download the clip and open it with callboard view"}

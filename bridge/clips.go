@@ -1,6 +1,20 @@
 package bridge
 
-import "callboard/bridge/recording"
+import (
+	"callboard/bridge/extensions/clip/clipwriter"
+	"callboard/bridge/recording"
+)
+
+// newClipWriter returns the writer of the rules' clips. arrival says that ticks are in arrival time.
+func (b *life) newClipWriter(arrival bool) *clipwriter.Writer {
+	c := b.config.Config
+	writer := clipwriter.New(clipwriter.Config{Memory: c.Limits.Clips(), Files: b.clipFiles, Now: b.clock.Micro, Arrival: arrival, Logger: b.config.Logger})
+	writer.Measure(b.metrics)
+	if c.Broker.Data != "" {
+		writer.ListPendingIn(c.Broker.Data)
+	}
+	return writer
+}
 
 // clipFiles returns what is attached to a clip: the floor plan of its world, and the scenario.
 func (b *life) clipFiles(world string) (*recording.World, error) {

@@ -10,6 +10,7 @@ import (
 	"callboard/bridge/beacon"
 	"callboard/bridge/config"
 	"callboard/bridge/extensions"
+	"callboard/bridge/extensions/clip/clipwriter"
 	"callboard/bridge/gateway"
 	"callboard/bridge/link"
 	"callboard/bridge/link/multicast/socket"
@@ -34,6 +35,7 @@ type life struct {
 	ruleMatcher *subscribe.Matcher
 	node        *node.Node
 	robots      *robots.Robots
+	clipWriter  *clipwriter.Writer // nil as long as robots is
 	hooks       extensions.Hooks
 	tenure      extensions.Tenure // nil without a role
 
@@ -154,12 +156,14 @@ func (b *life) newRobots() error {
 	if err := b.newGateway(); err != nil {
 		return err
 	}
+	stage := b.config.Config.Proximity.StageFor(b.settings.Load().Robots)
+	b.clipWriter = b.newClipWriter(stage.Arrival)
 	c := robots.Config{
 		Servers: b.servers(), Matcher: b.matcher, Sink: b.node, Room: b.node.Room, Metrics: b.metrics, Logger: b.config.Logger, Clock: b.clock,
 		Recorder: b.hooks.Recorder, Post: b.node.Post, Shadow: b.hooks.Recorder != nil, Recorded: b.config.Recorded,
-		Stops: stopStore{b}, Holds: holdStore{b}, Fence: b.fence, Stranded: b.hooks.IsStranded, Proximity: b.config.Config.Proximity.StageFor(b.settings.Load().Robots),
+		Stops: stopStore{b}, Holds: holdStore{b}, Fence: b.fence, Stranded: b.hooks.IsStranded, Proximity: stage,
 		Rules: b.settings.Load().Rules, RuleMatcher: b.ruleMatcher,
-		ClipMemory: b.config.Config.Limits.Clips(), ClipFiles: b.clipFiles, ROSBridges: b.rosBridges, ClaimOf: b.claimRecords,
+		Clips: b.clipWriter, ROSBridges: b.rosBridges, ClaimOf: b.claimRecords,
 		SinkDelay: b.node.Delay, IsPooled: b.isPooled, Wanders: b.config.Wanders, HasOtherBrokers: b.hasOtherBrokers,
 		Settings: func(robot string) config.Robot { return b.settings.Load().Robots[robot] },
 		Unpacked: b.config.Config.Store != nil,
@@ -169,9 +173,6 @@ func (b *life) newRobots() error {
 	}
 	var err error
 	b.robots, err = robots.New(c)
-	if err == nil && b.config.Config.Broker.Data != "" {
-		b.robots.ListPendingClipsIn(b.config.Config.Broker.Data)
-	}
 	return err
 }
 

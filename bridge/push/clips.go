@@ -18,18 +18,17 @@ import (
 	"github.com/gorilla/websocket"
 
 	"callboard/bridge/clientapi"
-	"callboard/bridge/robots"
 	"callboard/subscribe/protocol"
 )
 
 // Clips are the files that a broker's rules have recorded.
 type Clips interface {
 	// List returns the clips that the grant covers, newest first.
-	List(grant clientapi.Grant) ([]robots.Clip, error)
+	List(grant clientapi.Grant) ([]clientapi.Clip, error)
 	// Find returns a listed clip, if the grant covers every robot in it.
-	Find(ctx context.Context, name string, grant clientapi.Grant) (robots.Clip, error)
+	Find(ctx context.Context, name string, grant clientapi.Grant) (clientapi.Clip, error)
 	// View connects to the HTTP server of a clip's viewer. Each opening has its own.
-	View(ctx context.Context, clip robots.Clip, opening string) (net.Conn, error)
+	View(ctx context.Context, clip clientapi.Clip, opening string) (net.Conn, error)
 }
 
 // ErrNoClip is the answer for a clip that does not exist or that the token does not cover.
@@ -51,7 +50,7 @@ func (s *Server) routeClips(mux *http.ServeMux, api func(pattern string, h http.
 	}
 }
 
-func (s *Server) withClip(serve func(http.ResponseWriter, *http.Request, robots.Clip)) http.Handler {
+func (s *Server) withClip(serve func(http.ResponseWriter, *http.Request, clientapi.Clip)) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		clip, err := s.config.Clips.Find(r.Context(), r.PathValue("name"), grantOf(r))
 		if err != nil {
@@ -75,7 +74,7 @@ func refuseClip(w http.ResponseWriter, err error) {
 	refuse(w, status, code, err.Error())
 }
 
-func download(w http.ResponseWriter, r *http.Request, clip robots.Clip) {
+func download(w http.ResponseWriter, r *http.Request, clip clientapi.Clip) {
 	const minPace = 16 << 10 // bytes/s that a download must average
 	file, err := os.Open(clip.Path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -98,14 +97,14 @@ func download(w http.ResponseWriter, r *http.Request, clip robots.Clip) {
 
 // openClip redirects to a new viewer, which starts at the event whatever others have played.
 // The location is relative, because a proxy may add a path prefix.
-func openClip(w http.ResponseWriter, _ *http.Request, clip robots.Clip) {
+func openClip(w http.ResponseWriter, _ *http.Request, clip clientapi.Clip) {
 	w.Header().Set("Cache-Control", "no-store")
 	w.Header().Set("Location", rand.Text()+"/#"+url.Values{"view": {"robot"}, "robot": {clip.Robot}}.Encode())
 	w.WriteHeader(http.StatusSeeOther)
 }
 
 // viewClip passes a request on to a viewer, which has no tokens or origins of its own.
-func (s *Server) viewClip(w http.ResponseWriter, r *http.Request, clip robots.Clip) {
+func (s *Server) viewClip(w http.ResponseWriter, r *http.Request, clip clientapi.Clip) {
 	if !s.mayUse(r) {
 		s.refuseOrigin(w, r)
 		return

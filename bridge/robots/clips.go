@@ -1,14 +1,50 @@
 package robots
 
-import "callboard/bridge/extensions/clip/clipwriter"
+import (
+	"callboard/bridge/config"
+	"callboard/player"
+	"callboard/subscribe/view"
+)
 
-// Clip describes a file that a rule has recorded.
-type Clip = clipwriter.Clip
+// ClipWriter writes the clips of the rules that record. clipwriter.Writer implements and documents it.
+type ClipWriter interface {
+	Start() (stop func())
+	SetRules([]config.Rule)
+	NewRecorder(robot string, world func() string) ClipRecorder
+}
 
-// Clips returns the clips of the rules in force, newest first, with those of earlier processes.
-// It reads their folders.
-func (r *Robots) Clips() []Clip { return r.clips.List() }
+// ClipRecorder cuts the clips of one robot. clipwriter.Recorder implements and documents it.
+type ClipRecorder interface {
+	SetRules(rules []config.Rule, compares func(rule int) bool)
+	Up([]*player.Device)
+	Down(isStopped bool)
+	Known(*player.Device)
+	Arrive(player.Reading)
+	Observe(*view.Arrival)
+	Sent(h player.Header, payload any)
+	Lost(count uint64)
+	Rose(rule int)
+	SetSilent(rule int, silent bool)
+	EndIfQuiet()
+}
 
-// ListPendingClipsIn makes Run list the unwritten clips in a directory, and report those that
-// an earlier process left there. Only one process may use the directory. Call it before Run.
-func (r *Robots) ListPendingClipsIn(dir string) { r.clips.ListPendingIn(dir) }
+// noClipWriter is the default of Config.Clips.
+type noClipWriter struct{}
+
+func (noClipWriter) Start() func()                                  { return func() {} }
+func (noClipWriter) SetRules([]config.Rule)                         {}
+func (noClipWriter) NewRecorder(string, func() string) ClipRecorder { return noClipRecorder{} }
+
+type noClipRecorder struct{}
+
+func (noClipRecorder) SetRules([]config.Rule, func(int) bool) {}
+func (noClipRecorder) Up([]*player.Device)                    {}
+func (noClipRecorder) Down(bool)                              {}
+func (noClipRecorder) Known(*player.Device)                   {}
+func (noClipRecorder) Arrive(player.Reading)                  {}
+func (noClipRecorder) Observe(*view.Arrival)                  {}
+func (noClipRecorder) Sent(player.Header, any)                {}
+func (noClipRecorder) Lost(uint64)                            {}
+func (noClipRecorder) Rose(int)                               {}
+func (noClipRecorder) SetSilent(int, bool)                    {}
+func (noClipRecorder) EndIfQuiet()                            {}

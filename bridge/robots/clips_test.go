@@ -2,6 +2,7 @@ package robots_test
 
 import (
 	"context"
+	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"regexp"
@@ -11,10 +12,12 @@ import (
 	"time"
 
 	"callboard/bridge/config"
+	"callboard/bridge/extensions/clip/clipwriter"
 	"callboard/bridge/recording"
 	"callboard/bridge/robots"
 	"callboard/bridge/robots/published"
 	"callboard/bridge/robots/shadow"
+	"callboard/internal/clock"
 	"callboard/internal/metric"
 	"callboard/player"
 	"callboard/player/iface"
@@ -28,7 +31,7 @@ func (noSink) Robot(robots.Event)                            {}
 func (noSink) Failed(subscribe.Failure)                      {}
 
 // recordEvents publishes readings that make a rule true 100 times, then calls done and shuts down.
-func recordEvents(t *testing.T, c robots.Config, dir string, done func()) *robots.Robots {
+func recordEvents(t *testing.T, c robots.Config, clips clipwriter.Config, dir string, done func()) *clipwriter.Writer {
 	must := func(err error) {
 		if t.Helper(); err != nil {
 			t.Fatal(err)
@@ -40,6 +43,11 @@ func recordEvents(t *testing.T, c robots.Config, dir string, done func()) *robot
 	c.RuleMatcher, err = subscribe.New(subscribe.Config{})
 	must(err)
 	c.Sink, c.Rules = noSink{}, []config.Rule{{Name: "stall", When: "position.stall", Record: &config.Record{Dir: dir, Keep: 1e9}}}
+	c.Clock = clock.New()
+	clips.Now = c.Clock.Micro
+	clips.Logger = slog.New(slog.DiscardHandler)
+	writer := clipwriter.New(clips)
+	c.Clips = writer
 	r, err := robots.New(c)
 	must(err)
 	ctx, cancel := context.WithCancel(t.Context())
@@ -57,13 +65,14 @@ func recordEvents(t *testing.T, c robots.Config, dir string, done func()) *robot
 		must(err)
 		must(r.Publish("r0", []*published.Reading{x}, func([]*subscribe.Matched, *shadow.Piece) {}))
 	}
-	return r
+	return writer
 }
 
 func TestSlowDiskLosesClipsButDelaysNoReading(t *testing.T) {
 	dir, disk, metrics := t.TempDir(), make(chan struct{}), metric.New()
 	hang := func(string) (*recording.World, error) { <-disk; return nil, nil }
-	r := recordEvents(t, robots.Config{ClipMemory: 40_000, ClipFiles: hang, Metrics: metrics}, dir, func() { close(disk) })
+	writer := recordEvents(t, robots.Config{}, clipwriter.Config{Memory: 40_000, Files: hang}, dir, func() { close(disk) })
+	writer.Measure(metrics)
 	page := httptest.NewRecorder()
 	metrics.Handler(func(*http.Request) func(string, string) bool { return nil }).ServeHTTP(page, httptest.NewRequest("GET", "/", nil))
 	count := func(name string) int {
@@ -74,10 +83,10 @@ func TestSlowDiskLosesClipsButDelaysNoReading(t *testing.T) {
 		return n
 	}
 	written, lost := count(`clips_written_total\{rule="stall"\}`), count(`reason="slow"\}`)
-	if written == 0 || lost == 0 || written+lost != 100 || len(r.Clips()) != written {
-		t.Errorf("of 100 clips, %d were written, %d listed and %d lost", written, len(r.Clips()), lost)
+	if written == 0 || lost == 0 || written+lost != 100 || len(writer.List()) != written {
+		t.Errorf("of 100 clips, %d were written, %d listed and %d lost", written, len(writer.List()), lost)
 	}
-	if standby := recordEvents(t, robots.Config{Shadow: true}, dir, func() {}); len(standby.Clips()) != written {
-		t.Errorf("a standby lists %d clips, want only the %d of the earlier process", len(standby.Clips()), written)
+	if standby := recordEvents(t, robots.Config{Shadow: true}, clipwriter.Config{}, dir, func() {}); len(standby.List()) != written {
+		t.Errorf("a standby lists %d clips, want only the %d of the earlier process", len(standby.List()), written)
 	}
 }

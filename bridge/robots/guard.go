@@ -9,8 +9,6 @@ import (
 	"callboard/bridge/config"
 	"callboard/bridge/drive/motion"
 	"callboard/bridge/drive/pilot"
-	"callboard/bridge/extensions/clip"
-	"callboard/bridge/extensions/clip/clipwriter"
 	"callboard/bridge/robots/blind"
 	"callboard/bridge/robots/core"
 	"callboard/bridge/robots/judge"
@@ -32,7 +30,7 @@ type guard struct {
 	core   *core.Robot
 	robot  string
 	pilot  *pilot.Pilot
-	clips  *clipwriter.Recorder
+	clips  ClipRecorder
 	log    *lograte.Log
 	isAway func(robot string) bool // another of its world
 
@@ -65,7 +63,7 @@ func (g *guard) setRules(book *rulebook) {
 		g.onScans = book.onScans
 		g.latches = latchesOf(book.rules, g.robot)
 		g.excesses.Reset()
-		g.clips.SetRules(clip.Rules(book.rules, book.compares, g.robot))
+		g.clips.SetRules(book.rules, book.compares)
 	})
 	g.mu.Lock()
 	defer g.mu.Unlock()

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"callboard/bridge/drive/pilot"
-	"callboard/bridge/extensions/clip/clipwriter"
 	"callboard/bridge/robots/core"
 	"callboard/bridge/robots/explain"
 	"callboard/bridge/robots/memory"
@@ -31,7 +30,7 @@ type robot struct {
 	core     *core.Robot
 	matching *subscribe.Session // of the clients
 	delayed  bool               // matching has a view of its own, which has followed an active broker
-	clips    *clipwriter.Recorder
+	clips    ClipRecorder
 	trail    *shadow.Trail        // nil: of no pair
 	shadow   *shadow.Robot        // of a standby; nil: it goes by itself
 	matched  []*subscribe.Matched // by what is being tested, of a pair

@@ -4,6 +4,7 @@
 package robots
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -17,9 +18,7 @@ import (
 	"callboard/bridge/config"
 	"callboard/bridge/drive/holds"
 	"callboard/bridge/drive/ledger"
-	"callboard/bridge/extensions/clip/clipwriter"
 	"callboard/bridge/overlay/api"
-	"callboard/bridge/recording"
 	"callboard/bridge/robots/annotate"
 	"callboard/bridge/robots/core"
 	"callboard/bridge/robots/fairness"
@@ -141,10 +140,8 @@ type Config struct {
 	RuleMatcher *subscribe.Matcher
 	// Settings returns the present settings of a published robot. Default: it has none.
 	Settings func(robot string) config.Robot
-	// ClipMemory bounds the bytes of clips in memory; default 256 MiB.
-	ClipMemory int64
-	// ClipFiles returns what to attach to a clip in a world. Default: nothing.
-	ClipFiles func(world string) (*recording.World, error)
+	// Clips writes the clips of the rules that record. Run starts and stops it. Default: none are written.
+	Clips ClipWriter
 
 	// SinkDelay returns how long inputs have waited in Sink, which counts as being behind. It must not block. Default: 0.
 	SinkDelay func() time.Duration
@@ -208,7 +205,7 @@ type Robots struct {
 	rulebook atomic.Pointer[rulebook]
 	ruled    chan struct{} // holds one: the rulebook has changed
 	ruleLog  *lograte.Log
-	clips    *clipwriter.Writer
+	clips    ClipWriter
 
 	fleetLimitRoseAt atomic.Int64 // µs, Unix: when a limit or latch that compares robots last became true
 	isStopping       atomic.Bool
@@ -250,7 +247,7 @@ func New(c Config) (*Robots, error) {
 	}
 	r.ruled = make(chan struct{}, 1)
 	r.ruleLog = lograte.New(c.Logger)
-	r.clips = clipwriter.New(clipwriter.Config{Memory: c.ClipMemory, Files: c.ClipFiles, Logger: c.Logger, RuleLog: r.ruleLog})
+	r.clips = cmp.Or[ClipWriter](c.Clips, noClipWriter{})
 	r.rulebook.Store(&rulebook{compiled: new(core.Rulebook)})
 	all := &roster{byName: map[string]*robot{}}
 	if _, err := all.extend(r, c.Servers); err != nil {
@@ -264,7 +261,6 @@ func New(c Config) (*Robots, error) {
 		r.measure(c.Metrics)
 		r.measureProximity(c.Metrics)
 		r.measureRules(c.Metrics)
-		r.clips.Measure(c.Metrics)
 	}
 	return r, nil
 }

@@ -11,7 +11,6 @@ import (
 	"callboard/bridge/drive/ledger"
 	"callboard/bridge/drive/pilot"
 	"callboard/bridge/drive/planners"
-	"callboard/bridge/extensions/clip/clipwriter"
 	"callboard/bridge/robots/annotate"
 	"callboard/bridge/robots/core"
 	"callboard/bridge/robots/layout"
@@ -461,7 +460,7 @@ func (s *session) addRobot(name string, patterns []string) *robot {
 func (r *Robots) addCore(one *robot) {
 	s := one.session
 	one.delayed = one.shadow != nil
-	one.clips = r.clips.NewRecorder(clipwriter.Source{Robot: one.name, World: s.worldName, Now: r.config.Clock.Micro, Arrival: r.config.Proximity.Arrival})
+	one.clips = r.clips.NewRecorder(one.name, s.worldName)
 	config := core.Config{Name: one.name, Clock: s.now, Output: one.carryOut, Exclusion: &one.guard, Standby: one.delayed}
 	if !one.delayed {
 		config.Clients = one.matching

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"time"
 
-	"callboard/bridge/extensions/clip"
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots/layout"
 	"callboard/bridge/robots/shadow"
@@ -48,9 +47,9 @@ func (r *robot) end() {
 	r.core.Down()
 	select {
 	case <-r.session.ending:
-		r.clips.Down(clip.Stopped)
+		r.clips.Down(true)
 	default:
-		r.clips.Down(clip.Away)
+		r.clips.Down(false)
 	}
 	r.past.add(entry{at: time.Now(), down: true})
 	if r.follows() {

@@ -66,7 +66,7 @@ func (w *Writer) savePending() {
 	w.mu.Unlock()
 	slices.SortFunc(clips, func(a, b folder.Pending) int { return a.Happened.Compare(b.Happened) })
 	if err := folder.SavePending(w.pendingPath, clips); err != nil {
-		w.config.RuleLog.Warn("cannot save the list of pending clips; a crash could lose them without a report", "error", err)
+		w.log.Warn("cannot save the list of pending clips; a crash could lose them without a report", "error", err)
 	}
 }
 

@@ -4,7 +4,9 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"callboard/bridge/config"
 	"callboard/bridge/extensions/clip"
+	"callboard/bridge/robots"
 	"callboard/player"
 	"callboard/subscribe/view"
 )
@@ -13,20 +15,13 @@ import (
 // while its rule's input is silent.
 const quietFor = 2
 
-// Source describes the robot of a Recorder.
-type Source struct {
-	Robot   string
-	World   func() string // see Writer.put
-	Now     func() int64  // µs, Unix
-	Arrival bool          // ticks are in arrival time
-}
-
 // Recorder runs a robot's clip.Cutter while the robot is up and a rule records it. It is safe for
 // concurrent use, and never waits for the disk.
 type Recorder struct {
 	writer *Writer
-	source Source
-	on     atomic.Bool // cutter is not nil
+	robot  string
+	world  func() string // see Writer.put
+	on     atomic.Bool   // cutter is not nil
 
 	mu      sync.Mutex
 	rules   []*clip.Rule
@@ -38,7 +33,9 @@ type Recorder struct {
 }
 
 // NewRecorder returns the Recorder of a robot that is away.
-func (w *Writer) NewRecorder(source Source) *Recorder { return &Recorder{writer: w, source: source} }
+func (w *Writer) NewRecorder(robot string, world func() string) robots.ClipRecorder {
+	return &Recorder{writer: w, robot: robot, world: world}
+}
 
 // with calls do under r.mu, if there is a cutter.
 func (r *Recorder) with(do func(*clip.Cutter)) {
@@ -57,8 +54,8 @@ func (r *Recorder) startOrStop(why clip.Cause) {
 	switch wanted := r.isUp && r.rules != nil; {
 	case wanted && r.cutter == nil:
 		r.cutter = clip.New(clip.Config{
-			Robot: r.source.Robot, Rules: r.rules, Pool: &r.writer.pool, Arrival: r.source.Arrival,
-			Cut: func(c *clip.Clip) { r.writer.put(c, r.source.World) }, Opened: r.writer.opened,
+			Robot: r.robot, Rules: r.rules, Pool: &r.writer.pool, Arrival: r.writer.config.Arrival,
+			Cut: func(c *clip.Clip) { r.writer.put(c, r.world) }, Opened: r.writer.opened,
 		})
 		r.cutter.Up(r.devices)
 	case !wanted && r.cutter != nil:
@@ -69,7 +66,8 @@ func (r *Recorder) startOrStop(why clip.Cause) {
 }
 
 // SetRules ends the open clips and switches to other rules; see clip.Rules.
-func (r *Recorder) SetRules(rules []*clip.Rule) {
+func (r *Recorder) SetRules(all []config.Rule, compares func(rule int) bool) {
+	rules := clip.Rules(all, compares, r.robot)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.rules = rules
@@ -82,7 +80,7 @@ func (r *Recorder) SetRules(rules []*clip.Rule) {
 
 // Up begins a connection with an empty buffer.
 func (r *Recorder) Up(devices []*player.Device) {
-	r.Down(clip.Away)
+	r.Down(false)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.isUp = true
@@ -90,8 +88,12 @@ func (r *Recorder) Up(devices []*player.Device) {
 	r.startOrStop(clip.Away)
 }
 
-// Down ends the connection and the open clips.
-func (r *Recorder) Down(why clip.Cause) {
+// Down ends the connection and the open clips. isStopped says that the broker has ended it.
+func (r *Recorder) Down(isStopped bool) {
+	why := clip.Away
+	if isStopped {
+		why = clip.Stopped
+	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.isUp = false
@@ -105,20 +107,20 @@ func (r *Recorder) Known(d *player.Device) { r.with(func(c *clip.Cutter) { c.Kno
 // Arrive takes a reading before it is tested.
 func (r *Recorder) Arrive(reading player.Reading) {
 	r.with(func(c *clip.Cutter) {
-		r.heard = r.source.Now()
+		r.heard = r.writer.config.Now()
 		r.reportLoss(c.Arrive(reading, r.heard))
 	})
 }
 
 // Sent takes a message that was sent to the robot.
 func (r *Recorder) Sent(h player.Header, payload any) {
-	r.with(func(c *clip.Cutter) { r.reportLoss(c.Sent(h, payload, r.source.Now())) })
+	r.with(func(c *clip.Cutter) { r.reportLoss(c.Sent(h, payload, r.writer.config.Now())) })
 }
 
 func (r *Recorder) reportLoss(err error) {
 	if err != nil {
 		r.cutter.Lost(1)
-		r.writer.config.RuleLog.Warn("clips lack a message", "robot", r.source.Robot, "error", err)
+		r.writer.log.Warn("clips lack a message", "robot", r.robot, "error", err)
 	}
 }
 
@@ -143,7 +145,7 @@ func (r *Recorder) EndIfQuiet() {
 		if !c.Open() {
 			return
 		}
-		quiet := float64(r.source.Now()-r.heard)/1e6 - quietFor
+		quiet := float64(r.writer.config.Now()-r.heard)/1e6 - quietFor
 		allEnded := true
 		anySilent := false
 		for i, rule := range r.rules {

@@ -39,14 +39,16 @@ const (
 type Config struct {
 	Memory  int64                                        // bytes of clips in memory; default 256 MiB
 	Files   func(world string) (*recording.World, error) // returns what to attach to a clip; default: nothing
+	Now     func() int64                                 // µs, Unix
+	Arrival bool                                         // ticks are in arrival time
 	Logger  *slog.Logger
-	RuleLog *lograte.Log // for what can happen with each clip
 }
 
 // Writer writes the clips of all robots on a goroutine of its own, so that nothing else waits
 // for the disk. The buffers and the clips that wait each have half of Config.Memory.
 type Writer struct {
 	config Config
+	log    *lograte.Log                  // for what can happen with each clip
 	rules  atomic.Pointer[[]config.Rule] // those that record
 	pool   clip.Pool
 	store  folder.Store
@@ -79,6 +81,7 @@ type clipCount struct {
 func New(c Config) *Writer {
 	w := &Writer{
 		config:         c,
+		log:            lograte.New(c.Logger),
 		wake:           make(chan struct{}, 1),
 		pendingChanged: make(chan struct{}, 1),
 		pending:        map[*clip.Clip]folder.Pending{},
@@ -121,7 +124,7 @@ func (w *Writer) count(c clipCount) {
 
 func (w *Writer) lose(c *clip.Clip, reason string, err error) {
 	w.count(clipCount{clipsLost, c.Rule, reason})
-	w.config.RuleLog.Warn("clip lost", "rule", c.Rule, "robot", c.Robot, "error", err)
+	w.log.Warn("clip lost", "rule", c.Rule, "robot", c.Robot, "error", err)
 }
 
 // Start runs the writer. stop writes the remaining clips, but abandons a disk that hangs.
@@ -147,6 +150,7 @@ func (w *Writer) Start() (stop func()) {
 		}
 	}()
 	return func() {
+		defer w.log.Close()
 		cancel()
 		select {
 		case <-done:
@@ -189,7 +193,7 @@ func (w *Writer) writeNext() bool {
 	w.waiting[0] = waitingClip{}
 	w.waiting, w.bytes = w.waiting[1:], w.bytes-int64(c.Bytes)
 	w.mu.Unlock()
-	switch log := w.config.RuleLog; {
+	switch {
 	case errors.Is(err, folder.ErrTooLarge):
 		w.lose(c.Clip, lostKeep, err)
 	case err != nil:
@@ -197,10 +201,10 @@ func (w *Writer) writeNext() bool {
 	case len(f.Notes) > 0:
 		w.count(clipCount{family: clipsIncomplete, rule: c.Rule})
 		w.count(clipCount{family: clipsWritten, rule: c.Rule})
-		log.Warn("incomplete clip written", "rule", c.Rule, "robot", c.Robot, "file", f.Path, "note", strings.Join(f.Notes, "; "))
+		w.log.Warn("incomplete clip written", "rule", c.Rule, "robot", c.Robot, "file", f.Path, "note", strings.Join(f.Notes, "; "))
 	default:
 		w.count(clipCount{family: clipsWritten, rule: c.Rule})
-		log.Info("clip written", "rule", c.Rule, "robot", c.Robot, "file", f.Path)
+		w.log.Info("clip written", "rule", c.Rule, "robot", c.Robot, "file", f.Path)
 	}
 	return true
 }

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/bridge/robots"
+	"callboard/bridge/clientapi"
 	"callboard/cmd/callboard/internal/testing/commandtest"
 	"callboard/internal/testing/rig"
 )
@@ -66,7 +66,7 @@ record = { before = 1, after = 0.5 }
 	base := strings.Join(players, "") + rules + r.Token("admin") + r.Token("driver") + "may = [\"command\"]\n"
 	b := r.Serve("b", r.Address(), base+r.Token("one")+"robots = [\"r1\"]\nmay = [\"subscribe\"]\n")
 	list := func(token string) map[string]string {
-		var all []robots.Clip
+		var all []clientapi.Clip
 		_, body, _ := b.Request("GET", "/api/clips", token, "")
 		r.Must(json.Unmarshal([]byte(body), &all))
 		if strings.Contains(body, r.Dir) {
