@@ -113,15 +113,10 @@ bench: build build/nats-server ## Go benchmarks, then callboard bench
 	$(GO) test -run '^$$' -bench . -benchmem $$($(GO) list ./... | grep -v /scaletest)
 	$(GO) test -run '^$$' -bench . -benchtime 1x -timeout 1h ./bridge/internal/stress/scaletest
 	$(BIN) bench match
-	$(BIN) bench mcap
-	$(BIN) bench player
-	$(BIN) bench query
-	$(BIN) bench replay
 	$(BIN) bench push
 	$(BIN) bench direct
 	$(BIN) bench multicast
 	$(BIN) bench roam
-	$(BIN) bench first
 	$(BIN) bench sim
 	$(BIN) bench tasks
 	$(BIN) bench engine

@@ -23,43 +23,33 @@ import (
 // do not.
 const Near = "laser.min < 1"
 
-// Kinds are conditions for a mixed Fleet, one for each kind of robot.
-var Kinds = []string{Near, "sonar.min < 1", "position.x < 1"}
+var laser = player.Addr{Interf: player.InterfaceLaser}
 
-// Fleet is robots with a device each, behind a Player server each.
+// Fleet is robots with a laser each, behind a Player server each.
 type Fleet struct {
 	robots []*robot
 	pipes  map[string]*server.PipeListener // by address
-}
 
-// kind is what a robot has: a device, what it answers when asked for its geometry,
-// and its readings.
-type kind struct {
-	device    player.Addr
-	ask       uint8
-	geometry  any
-	data      uint8
-	near, far []byte
+	near, far []byte // encoded scans
 }
 
 // robot is one robot's server and driver.
 type robot struct {
-	*kind
 	server    *server.Server
 	publisher server.Publisher
 }
 
 // Devices implements server.Driver, as the methods below do.
 func (r *robot) Devices() []server.DeviceInfo {
-	return []server.DeviceInfo{{Interf: r.device.Interf, Driver: "canned"}}
+	return []server.DeviceInfo{{Interf: laser.Interf, Driver: "canned"}}
 }
 
 func (r *robot) Attach(p server.Publisher) { r.publisher = p }
 func (r *robot) Open(player.Addr) error    { return nil }
 func (r *robot) Close(player.Addr)         {}
 func (r *robot) Handle(k *server.Call) {
-	if k.Header.Subtype == r.ask {
-		k.Ack(r.geometry)
+	if k.Header.Subtype == iface.ReqLaserGetGeom {
+		k.Ack(&iface.LaserGeom{Size: iface.BBox3D{Sw: 0.1, Sl: 0.1, Sh: 0.1}})
 		return
 	}
 	k.Nack(nil)
@@ -83,89 +73,27 @@ func NewFleet(robots, beams int) (*Fleet, error) {
 
 // NewFleetOn makes robots that are served on listeners of the caller's.
 func NewFleetOn(robots, beams int, listen func(robot int) (net.Listener, error)) (*Fleet, error) {
-	scanner, err := scanning(beams)
+	near, err := scan(beams, 0.5)
 	if err != nil {
 		return nil, err
 	}
-	return newFleet(robots, []*kind{scanner}, listen)
-}
-
-// NewMixedFleetOn makes robots with a laser, a sonar and a position2d in turn: Kinds.
-func NewMixedFleetOn(robots, beams int, listen func(robot int) (net.Listener, error)) (*Fleet, error) {
-	scanner, err := scanning(beams)
+	far, err := scan(beams, 5)
 	if err != nil {
 		return nil, err
 	}
-	ringed, err := ranging()
-	if err != nil {
-		return nil, err
-	}
-	moved, err := moving()
-	if err != nil {
-		return nil, err
-	}
-	return newFleet(robots, []*kind{scanner, ringed, moved}, listen)
-}
-
-func newFleet(robots int, kinds []*kind, listen func(robot int) (net.Listener, error)) (*Fleet, error) {
-	f := &Fleet{}
+	f := &Fleet{near: near, far: far}
 	for i := range robots {
 		l, err := listen(i)
 		if err != nil {
 			return nil, err
 		}
-		r := &robot{kind: kinds[i%len(kinds)]}
+		r := &robot{}
 		if r.server, err = server.New(server.Config{Listener: l, Drivers: []server.Driver{r}}); err != nil {
 			return nil, err
 		}
 		f.robots = append(f.robots, r)
 	}
 	return f, nil
-}
-
-var box = iface.BBox3D{Sw: 0.1, Sl: 0.1, Sh: 0.1}
-
-// scanning is a robot with a laser.
-func scanning(beams int) (*kind, error) {
-	k := &kind{device: player.Addr{Interf: player.InterfaceLaser}, ask: iface.ReqLaserGetGeom, geometry: &iface.LaserGeom{Size: box}, data: iface.DataLaserScan}
-	var err error
-	if k.near, err = scan(beams, 0.5); err != nil {
-		return nil, err
-	}
-	k.far, err = scan(beams, 5)
-	return k, err
-}
-
-// ranging is one with a ring of sonars.
-func ranging() (*kind, error) {
-	ring := make([]iface.Pose3D, 8)
-	for i := range ring {
-		ring[i].Pyaw = float64(i) * math.Pi / 4
-	}
-	k := &kind{device: player.Addr{Interf: player.InterfaceSonar}, ask: iface.ReqSonarGetGeom, geometry: &iface.SonarGeom{Poses: ring}, data: iface.DataSonarRanges}
-	ranges := func(nearest float32) ([]byte, error) {
-		return iface.Append(nil, &iface.SonarData{Ranges: []float32{5, 5, nearest, 5, 5, 5, 5, 5}})
-	}
-	var err error
-	if k.near, err = ranges(0.5); err != nil {
-		return nil, err
-	}
-	k.far, err = ranges(4)
-	return k, err
-}
-
-// moving is one that knows where it is.
-func moving() (*kind, error) {
-	k := &kind{device: player.Addr{Interf: player.InterfacePosition2D}, ask: iface.ReqPosition2DGetGeom, geometry: &iface.Position2DGeom{Size: box}, data: iface.DataPosition2DState}
-	at := func(x float64) ([]byte, error) {
-		return iface.Append(nil, &iface.Position2DData{Pos: iface.Pose2D{Px: x}})
-	}
-	var err error
-	if k.near, err = at(0.5); err != nil {
-		return nil, err
-	}
-	k.far, err = at(5)
-	return k, err
 }
 
 // scan encodes a scan with ranges from nearest to 2 m more, none of them round.
@@ -225,12 +153,11 @@ func (f *Fleet) Players() []config.Player {
 
 // Publish has a robot give a reading.
 func (f *Fleet) Publish(robot int, near bool, time float64) {
-	r := f.robots[robot]
-	body := r.far
+	body := f.far
 	if near {
-		body = r.near
+		body = f.near
 	}
-	r.publisher.PublishBody(r.device, r.data, time, body)
+	f.robots[robot].publisher.PublishBody(laser, iface.DataLaserScan, time, body)
 }
 
 // Dropped counts the readings that a server had no room for, or nobody to send to.

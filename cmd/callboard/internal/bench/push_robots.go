@@ -123,13 +123,13 @@ func controlRun(ctx context.Context, v Values) (load, error) {
 	defer stop()
 	group, running := errgroup.WithContext(running)
 	group.Go(func() error { return fleet.Run(running) })
-	var readers []*reader
+	var readers []*skipper
 	for _, a := range fleet.Addresses() {
 		conn, err := fleet.Dial(ctx, a)
 		if err != nil {
 			return load{}, errors.Join(err, finish(stop, group))
 		}
-		r := &reader{conn: conn, mode: pushMode, buffer: 4096, opened: make(chan struct{})}
+		r := &skipper{conn: conn, opened: make(chan struct{})}
 		readers = append(readers, r)
 		group.Go(func() error {
 			defer context.AfterFunc(running, func() { conn.Close() })()

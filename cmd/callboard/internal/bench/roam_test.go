@@ -1,7 +1,6 @@
 package bench
 
 import (
-	"fmt"
 	"os"
 	"os/exec"
 	"testing"
@@ -50,21 +49,6 @@ func TestRoamSimulator(t *testing.T) {
 		}
 		between(t, got, name+"sent again by the source 1", 0, 0)
 		between(t, got, name+"notifications 1", 3000, 4000)
-	}
-}
-
-// With the registry at one broker and at every one, subscribes have their effect.
-func TestFirst(t *testing.T) {
-	systemtest.Require(t)
-	got := map[string]float64{}
-	v := Values{"only": "", "most": 2, "samples": 12, "rate": 200.0}
-	if err := runFirst(t.Context(), v, servingTest, func(r Result) { got[r.Case+": "+r.Metric+" "+r.Unit] = r.Value }); err != nil {
-		t.Fatal(err)
-	}
-	for _, where := range []string{"one", "every"} {
-		for _, programs := range []string{"3 programs in turn", "6 programs at once"} {
-			between(t, got, fmt.Sprintf("registry at %s broker, %s: subscribe to first event, p50 ms", where, programs), 0.01, 5000)
-		}
 	}
 }
 

@@ -3,7 +3,7 @@ package bench
 // Workloads lists all workloads, by name.
 func Workloads() []Workload {
 	return []Workload{
-		adhoc(), direct(), engine(), first(), match(), mcapWorkload(), multicast(), playerServer(),
-		push(), queryBench(), replaying(), roam(), simulation(), standby(), tasks(),
+		adhoc(), direct(), engine(), match(), multicast(),
+		push(), roam(), simulation(), standby(), tasks(),
 	}
 }

@@ -84,13 +84,8 @@ func (b *Broker) try() error {
 }
 
 // placeLinks finds a port for the links of the next life, and has the proxies lead there.
-// Without proxies it stays the same.
 func (b *Broker) placeLinks() (err error) {
-	direct := b.network.config.Direct
-	if direct && b.links != "" {
-		return nil
-	}
-	if b.links, err = benchtest.FreeAddress(); err != nil || direct {
+	if b.links, err = benchtest.FreeAddress(); err != nil {
 		return err
 	}
 	for _, j := range b.network.neighbours(b.index) {

@@ -34,8 +34,6 @@ type Config struct {
 	Delay     time.Duration      // of every link, each way; default none
 	Inbox     Inbox              // default the brokers' own limits
 	Beams     int                // of the robots' scans; default 20
-	Mixed     bool               // robots of benchtest.Kinds in turn, instead of scanners
-	Direct    bool               // links have no proxies: they cannot be cut or delayed, and cost this process nothing
 	// PlayerLinks has brokers reach the robots' Player servers over proxies, so that
 	// robots can be cut off: Network.Player.
 	PlayerLinks bool
@@ -101,7 +99,7 @@ func Start(ctx context.Context, c Config) (*Network, error) {
 
 func (n *Network) start(ctx context.Context) error {
 	var err error
-	if n.Robots, err = newRobots(len(n.config.Sources), n.config.Beams, n.config.Mixed); err != nil {
+	if n.Robots, err = newRobots(len(n.config.Sources), n.config.Beams); err != nil {
 		return err
 	}
 	for i := range n.config.Brokers {
@@ -114,13 +112,6 @@ func (n *Network) start(ctx context.Context) error {
 	for _, l := range n.config.Links {
 		if l[0] > l[1] {
 			l[0], l[1] = l[1], l[0]
-		}
-		if n.config.Direct {
-			n.proxies[l] = nil
-			if err := errors.Join(n.brokers[l[0]].placeLinks(), n.brokers[l[1]].placeLinks()); err != nil {
-				return err
-			}
-			continue
 		}
 		p, err := NewProxy(n.config.Delay)
 		if err != nil {
@@ -207,9 +198,7 @@ func (n *Network) Close() error {
 		errs = append(errs, b.Stop())
 	}
 	for _, p := range n.proxies {
-		if p != nil {
-			errs = append(errs, p.Close())
-		}
+		errs = append(errs, p.Close())
 	}
 	for _, p := range n.players {
 		errs = append(errs, p.Close())
@@ -260,10 +249,7 @@ func (n *Network) toml(b *Broker) string {
 		fmt.Fprintf(&t, "[limits]\ninbox = { %s }\n", strings.Join(inbox, ", "))
 	}
 	for _, j := range n.neighbours(b.index) {
-		address := n.brokers[j].links
-		if !c.Direct {
-			address = n.Link(b.index, j).Address() // the lower id dials
-		}
+		address := n.Link(b.index, j).Address() // the lower id dials
 		fmt.Fprintf(&t, "[[neighbour]]\nid = %q\naddress = %q\n", n.brokers[j].Name, address)
 	}
 	for robot, source := range c.Sources {
