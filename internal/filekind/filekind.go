@@ -26,17 +26,17 @@ const (
 const headSize = 4096
 
 var (
-	bzip2Magic = regexp.MustCompile(`^BZh[1-9]`)
-	xmlStart   = regexp.MustCompile(`^\x{FEFF}?\s*<(\?xml|!--|sdf\b|gazebo)`)
-	gazeboTag  = regexp.MustCompile(`<(sdf\b|gazebo)`)
+	xmlStart  = regexp.MustCompile(`^\x{FEFF}?\s*<(\?xml|!--|sdf\b|gazebo)`)
+	gazeboTag = regexp.MustCompile(`<(sdf\b|gazebo)`)
 )
 
-// CompressionOf returns the compression of a file that begins with head.
+// CompressionOf returns the compression of a file that begins with head. It is cheap
+// enough for each message of a bag.
 func CompressionOf(head []byte) Compression {
 	switch {
 	case begins(head, "\x1f\x8b"):
 		return Gzip
-	case bzip2Magic.Match(head):
+	case begins(head, "BZh") && len(head) > 3 && head[3] >= '1' && head[3] <= '9':
 		return Bzip2
 	case begins(head, "\x28\xb5\x2f\xfd"), begins(head, "\x50\x2a\x4d\x18"): // pzstd starts with a skippable frame
 		return Zstd

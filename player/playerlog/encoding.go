@@ -7,6 +7,7 @@ import (
 	"io"
 
 	"callboard/internal/charset"
+	"callboard/internal/filekind"
 
 	"github.com/klauspost/compress/gzip"
 )
@@ -20,7 +21,7 @@ const (
 // gzip, a byte order mark and CR line endings.
 func openText(c ReaderConfig) (in *bufio.Reader, fromUTF16 bool, err error) {
 	in = bufio.NewReaderSize(&stickyReader{r: c.R}, bufferSize)
-	if head, _ := in.Peek(2); string(head) == "\x1f\x8b" {
+	if head, _ := in.Peek(2); filekind.CompressionOf(head) == filekind.Gzip {
 		z, err := gzip.NewReader(in)
 		if err != nil {
 			return nil, false, fmt.Errorf("playerlog: reading %s: %w", c.Name, err)

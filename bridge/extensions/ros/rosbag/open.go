@@ -13,7 +13,6 @@ import (
 const (
 	ros1Prefix  = "#ROSBAG V"
 	sqliteMagic = "SQLite format 3\x00"
-	zstdMagic   = "\x28\xb5\x2f\xfd"
 
 	headSize = 100 // the header of an SQLite database
 )
@@ -26,8 +25,10 @@ func Detect(head []byte) bool {
 		profile, _, _ := cutBlock(head[at:])
 		return string(profile) == "ros1" || string(profile) == "ros2"
 	}
-	return begins(head, ros1Prefix) || begins(head, sqliteMagic) || begins(head, zstdMagic)
+	return begins(head, ros1Prefix) || begins(head, sqliteMagic) || isZstd(head)
 }
+
+func isZstd(head []byte) bool { return filekind.CompressionOf(head) == filekind.Zstd }
 
 func begins(b []byte, magic string) bool { return bytes.HasPrefix(b, []byte(magic)) }
 
@@ -66,7 +67,7 @@ func (r *Reader) loadFile(s source) error {
 	case begins(head, sqliteMagic):
 		r.format = "ROS 2 bag (SQLite)"
 		p, err = loadSQLite(s, head, size, r.topics, &r.scratch)
-	case begins(head, zstdMagic) && s.path == s.name:
+	case isZstd(head) && s.path == s.name:
 		return r.loadZstd(s.name, f, size)
 	default:
 		return notBag(s.name, head)

@@ -202,6 +202,26 @@ func TestDamagedChunk(t *testing.T) {
 	expect(t, write(t.TempDir(), "bag", data), all[4:], "decompressing the chunk")
 }
 
+// packPzstd compresses as pzstd does: a skippable frame with the size precedes each frame.
+func packPzstd(b []byte) (packed []byte) {
+	for piece := range slices.Chunk(b, len(b)/2+1) {
+		frame := packZstd(piece)
+		packed = append(packed, "\x50\x2a\x4d\x18\x04\x00\x00\x00"...)
+		packed = le.AppendUint32(packed, uint32(len(frame)))
+		packed = append(packed, frame...)
+	}
+	return packed
+}
+
+func TestBagFromPzstd(t *testing.T) {
+	all := sample(12, 30)
+	packed := packPzstd(bagtest.MCAP("cdr", all...))
+	if !Detect(packed) {
+		t.Error("the file is not taken for a bag")
+	}
+	expect(t, write(t.TempDir(), "b.mcap.zst", packed), all)
+}
+
 func TestFolder(t *testing.T) {
 	all, dir := sample(12, 30), t.TempDir()
 	if _, err := openBag(dir); !isProblem(err) {

@@ -80,7 +80,7 @@ func expandFile(to, from string, size int64) error {
 // expand decompresses a message if necessary. CDR data starts with a zero byte,
 // so this works without the compression mode from metadata.yaml.
 func (r *Reader) expand(m Message) (_ Message, err error) {
-	if !begins(m.Data, zstdMagic) || m.Topic.Encoding != "cdr" {
+	if !isZstd(m.Data) || m.Topic.Encoding != "cdr" {
 		return m, nil
 	}
 	if r.zstd == nil {
