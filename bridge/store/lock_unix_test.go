@@ -12,7 +12,7 @@ import (
 func TestCopyOfDescriptorKeepsNoLock(t *testing.T) {
 	dir := t.TempDir()
 	first := open(t, dir)
-	inherited, err := unix.Dup(int(first.lock.Fd()))
+	inherited, err := unix.Dup(int(first.lock.File.Fd()))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -19,6 +19,7 @@ import (
 	"go.etcd.io/bbolt"
 
 	"callboard/bridge/overlay/api"
+	"callboard/internal/filelock"
 	"callboard/internal/wake"
 )
 
@@ -73,7 +74,7 @@ var ErrInUse = errors.New("it is in use")
 // goroutine; one goroutine calls Run.
 type Store struct {
 	cfg    Config
-	lock   *os.File
+	lock   *filelock.Lock
 	marker *os.File
 	db     *bbolt.DB
 	found  bool // the database was there
@@ -456,13 +457,11 @@ func (s *Store) closeFiles() error {
 			errs = append(errs, t.file.Close())
 		}
 	}
-	if s.lock != nil {
-		errs = append(errs, unlockDir(s.lock))
+	if s.marker != nil {
+		errs = append(errs, s.marker.Close())
 	}
-	for _, f := range []*os.File{s.marker, s.lock} {
-		if f != nil {
-			errs = append(errs, f.Close())
-		}
+	if s.lock != nil {
+		errs = append(errs, s.lock.Unlock())
 	}
 	return errors.Join(errs...)
 }

@@ -11,6 +11,6 @@ var ErrLocked = errors.New("the file is locked")
 
 // Lock is a lock that this process holds.
 type Lock struct {
-	// File is the open lock file. Release closes it.
+	// File is the open lock file. Release and Unlock close it.
 	File *os.File
 }

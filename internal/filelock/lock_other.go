@@ -26,3 +26,6 @@ func (l *Lock) Release() {
 	l.File.Close()
 	_ = os.Remove(l.File.Name()) // a file that remains locks nothing
 }
+
+// Unlock ends the lock and keeps its file.
+func (l *Lock) Unlock() error { return l.File.Close() }

@@ -37,6 +37,12 @@ func (l *Lock) Release() {
 	l.File.Close()
 }
 
+// Unlock ends the lock and keeps its file. Closing the file is not enough while a forked child
+// has a copy of its descriptor.
+func (l *Lock) Unlock() error {
+	return errors.Join(unix.Flock(int(l.File.Fd()), unix.LOCK_UN), l.File.Close())
+}
+
 // hasPath reports false if the lock's previous holder has removed the file since it was opened.
 func hasPath(file *os.File, path string) bool {
 	opened, err := file.Stat()
