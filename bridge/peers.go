@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"callboard/bridge/config"
+	"callboard/internal/safefile"
 )
 
 // neighbourURLs keeps the WebSocket URLs of the configured neighbours in a file. The configuration
@@ -65,10 +66,7 @@ func (n *neighbourURLs) save() error {
 	if err != nil {
 		return err
 	}
-	if err := os.WriteFile(n.path+".new", text, 0o600); err != nil {
-		return err
-	}
-	return os.Rename(n.path+".new", n.path)
+	return safefile.Replace(n.path, text)
 }
 
 // peers returns the WebSocket URLs of the network's brokers.

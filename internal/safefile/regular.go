@@ -1,7 +1,7 @@
 // Package safefile reads files that other files name: a world's includes and
 // pictures, secrets, certificates, recordings. Only regular files of a bounded
 // size will do: a device or a named pipe in their place would never end, or never
-// begin.
+// begin. It also replaces files atomically.
 package safefile
 
 import (

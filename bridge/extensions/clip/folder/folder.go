@@ -17,6 +17,7 @@ import (
 
 	"callboard/bridge/extensions/clip"
 	"callboard/bridge/recording"
+	"callboard/internal/safefile"
 )
 
 const (
@@ -99,6 +100,7 @@ func (s *Store) Write(c *clip.Clip, label string, files *recording.World) (_ *Fi
 	f := &File{Path: s.reserve(dir, c, c.Rule+"-"+safe(c.Robot)+"-"+safe(label))}
 	defer func() {
 		if err != nil {
+			part.Close()
 			err = errors.Join(err, remove(part.Name()))
 			s.mu.Lock()
 			defer s.mu.Unlock()
@@ -107,10 +109,10 @@ func (s *Store) Write(c *clip.Clip, label string, files *recording.World) (_ *Fi
 	}()
 	c.Name, c.Written = filepath.Base(f.Path), time.Now()
 	if err = encode(c, part, files); err == nil {
-		err = part.Sync()
+		err = part.Sync() // before older clips are deleted for it
 	}
 	info, statErr := part.Stat()
-	if err := cmp.Or(err, statErr, part.Close()); err != nil {
+	if err := cmp.Or(err, statErr); err != nil {
 		return nil, err
 	}
 	if f.Clip, f.Bytes = c.Clip, info.Size(); f.Bytes > record.Keep {
@@ -121,7 +123,7 @@ func (s *Store) Write(c *clip.Clip, label string, files *recording.World) (_ *Fi
 	if err := s.prune(dir, f, record.Keep); err != nil {
 		return nil, err
 	}
-	if err := os.Rename(part.Name(), f.Path); err != nil {
+	if err := safefile.Commit(part, f.Path); err != nil {
 		return nil, err
 	}
 	s.folders[dir][f.Name] = f

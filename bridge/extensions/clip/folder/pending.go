@@ -8,6 +8,8 @@ import (
 	"os"
 	"slices"
 	"time"
+
+	"callboard/internal/safefile"
 )
 
 // Pending describes a clip whose event has happened, and which is still only in memory.
@@ -23,14 +25,11 @@ func SavePending(path string, clips []Pending) error {
 	if len(clips) == 0 {
 		return remove(path)
 	}
-	f, err := os.OpenFile(path+partSuffix, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
+	text, err := json.Marshal(clips)
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(json.NewEncoder(f).Encode(clips), f.Sync(), f.Close()); err != nil {
-		return err
-	}
-	return os.Rename(f.Name(), path)
+	return safefile.Replace(path, append(text, '\n'))
 }
 
 // Lost returns the clips that an earlier process listed at path and did not write.

@@ -13,6 +13,7 @@ import (
 
 	"callboard/bridge/extensions/standby"
 	"callboard/bridge/extensions/standby/format"
+	"callboard/internal/safefile"
 )
 
 // stateFile is the small file of a side: one sector, written in place.
@@ -70,20 +71,7 @@ func nextLife(dir string, least uint64) (uint64, error) {
 	if last, err := strconv.ParseUint(strings.TrimSpace(string(text)), 10, 64); err == nil {
 		least = max(least, last+1)
 	}
-	return least, replaceFile(path, strconv.AppendUint(nil, least, 10))
-}
-
-// replaceFile puts a file in the place of another, on the disk before it returns.
-func replaceFile(path string, text []byte) error {
-	f, err := os.OpenFile(path+".new", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(text)
-	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
-		return err
-	}
-	return os.Rename(path+".new", path)
+	return least, safefile.Replace(path, strconv.AppendUint(nil, least, 10))
 }
 
 // keySize is that of the pair's key, in bytes.
@@ -119,7 +107,7 @@ func (k *keyFile) set(key []byte) error {
 	if bytes.Equal(k.key, key) {
 		return nil
 	}
-	if err := replaceFile(k.path, key); err != nil {
+	if err := safefile.Replace(k.path, key); err != nil {
 		return err
 	}
 	k.key = key

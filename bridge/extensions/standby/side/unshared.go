@@ -14,6 +14,7 @@ import (
 
 	"callboard/bridge/drive/holds"
 	"callboard/bridge/robots"
+	"callboard/internal/safefile"
 	"callboard/internal/wake"
 )
 
@@ -112,12 +113,9 @@ func (u *unsharedHolds) save() error {
 	if u.set.isEmpty() {
 		return os.RemoveAll(u.path)
 	}
-	file, err := os.OpenFile(u.path+".new", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	text, err := json.Marshal(u.set)
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(json.NewEncoder(file).Encode(u.set), file.Sync(), file.Close()); err != nil {
-		return err
-	}
-	return os.Rename(file.Name(), u.path)
+	return safefile.Replace(u.path, append(text, '\n'))
 }

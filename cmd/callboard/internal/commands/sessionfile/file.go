@@ -14,6 +14,7 @@ import (
 	callboard "callboard/clients/go"
 	"callboard/internal/charset"
 	"callboard/internal/filelock"
+	"callboard/internal/safefile"
 	"callboard/subscribe/protocol"
 )
 
@@ -67,7 +68,8 @@ func (f *File) load() (err error) {
 			return errForeign
 		}
 	}
-	f.lock, err = filelock.Acquire(f.sibling("lock"))
+	dir, base := filepath.Split(f.path)
+	f.lock, err = filelock.Acquire(dir + "." + base + ".lock")
 	if errors.Is(err, filelock.ErrLocked) {
 		return errInUse
 	}
@@ -83,12 +85,6 @@ func (f *File) load() (err error) {
 	}
 	f.state, err = decode(text)
 	return err
-}
-
-// sibling returns the path of a hidden file beside the session file.
-func (f *File) sibling(suffix string) string {
-	dir, base := filepath.Split(f.path)
-	return dir + "." + base + "." + suffix
 }
 
 // Name returns the name given to Open.
@@ -111,7 +107,7 @@ func (f *File) Close() {
 func (f *File) Save(state callboard.State) error {
 	text, err := encode(state)
 	if err == nil && !bytes.Equal(text, f.written) {
-		err = f.replace(text)
+		err = safefile.Replace(f.path, text)
 	}
 	if err != nil {
 		f.err = fmt.Errorf("cannot save the session in %s: %w", f.name, err)
@@ -120,20 +116,6 @@ func (f *File) Save(state callboard.State) error {
 	f.state = state
 	f.written = text
 	return nil
-}
-
-func (f *File) replace(text []byte) error {
-	path := f.sibling("new")
-	_ = os.Remove(path) // left by a killed process; OpenFile fails if it remains
-	draft, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = draft.Write(text)
-	if err := errors.Join(err, draft.Sync(), draft.Close()); err != nil {
-		return errors.Join(err, os.Remove(path))
-	}
-	return os.Rename(path, f.path)
 }
 
 func encode(state callboard.State) ([]byte, error) {

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"callboard/bridge/recording"
+	"callboard/internal/safefile"
 	"callboard/player"
 )
 
@@ -123,10 +124,11 @@ func (r *trialRecording) close(keep bool) error {
 	if r.writer != nil {
 		r.err = cmp.Or(r.err, r.writer.Close())
 	}
-	if r.err = cmp.Or(r.err, r.file.Close()); r.err == nil && keep {
+	if r.err == nil && keep {
 		r.err = r.publish()
 	}
 	if r.err != nil || !keep {
+		r.file.Close() // its content is discarded
 		return cmp.Or(r.err, os.Remove(r.file.Name()))
 	}
 	return nil
@@ -145,7 +147,7 @@ func (r *trialRecording) publish() error {
 		sum := sha256.Sum256([]byte(r.trial.Experiment + r.trial.Digest))
 		r.path = fmt.Sprintf("%s.%x.mcap", strings.TrimSuffix(r.path, ".mcap"), sum[:6])
 	}
-	return os.Rename(r.file.Name(), r.path)
+	return safefile.Commit(r.file, r.path)
 }
 
 // holdsOtherTrial reports whether a path has a file other than a recording of the same trial.
