@@ -68,7 +68,7 @@ func (s *stranger) expect(kind byte, content string) {
 }
 
 func helloPiece(change func(*hello)) []byte {
-	h := hello{Protocol: Protocol, Version: spoken.Newest, ID: "b1", To: "b2", Attempt: 1, MaxFrame: 1 << 20, Heartbeat: 1_000_000, Fragments: true, Receipts: true}
+	h := hello{Protocol: Protocol, Version: frame.Version, ID: "b1", To: "b2", Attempt: 1, MaxFrame: 1 << 20, Heartbeat: 1_000_000, Registry: "one"}
 	if change != nil {
 		change(&h)
 	}
@@ -122,10 +122,8 @@ func TestRefusedConnections(t *testing.T) {
 		{"a web browser", [][]byte{[]byte("GET / HTTP/1.1\r\nHost: b2\r\n\r\n")}, "", "is not an expected message header"},
 		{"garbage", [][]byte{{0, 0, 0, 3, pieceHello, 0xff, 0xff, 0xff}}, "its hello cannot be read", "cannot be read"},
 		{"another protocol", [][]byte{helloPiece(func(h *hello) { h.Protocol = "mqtt" })}, `it speaks "mqtt"; expected "callboard.link"`, "mqtt"},
-		{"another version", [][]byte{helloPiece(func(h *hello) { h.Version = 1 })}, "version 1; expected", "version 1"},
-		{"release d7d26e3", [][]byte{helloPiece(func(h *hello) { h.Version = 2 })}, "it speaks protocol version 2; expected version", "upgrade the broker with the lower version"},
-		{"no fragments", [][]byte{helloPiece(func(h *hello) { h.Fragments = false })}, upgradeAdvice, upgradeAdvice},
-		{"no receipts", [][]byte{helloPiece(func(h *hello) { h.Receipts = false })}, upgradeAdvice, upgradeAdvice},
+		{"an earlier version", [][]byte{helloPiece(func(h *hello) { h.Version-- })}, frame.Remedy, frame.Remedy},
+		{"a later version", [][]byte{helloPiece(func(h *hello) { h.Version++ })}, frame.Remedy, frame.Remedy},
 		{"an unknown broker", [][]byte{helloPiece(func(h *hello) { h.ID = "b9" })}, `broker "b9" is not a neighbour of broker "b2"`, "not a neighbour"},
 		{"no id", [][]byte{helloPiece(func(h *hello) { h.ID = "" })}, "an id of 0 bytes", "an id of"},
 		{"the wrong broker", [][]byte{helloPiece(func(h *hello) { h.To = "b7" })}, `it wants broker "b7"; this is "b2"`, "b7"},
@@ -181,12 +179,8 @@ func TestWrongAnswers(t *testing.T) {
 	}{
 		{"another broker", `it is broker "b3"; expected "b2"`, helloPiece(func(h *hello) { h.ID, h.To = "b3", "b1" })},
 		{"for another", `it wants broker "b5"; this is "b1"`, helloPiece(func(h *hello) { h.ID, h.To = "b2", "b5" })},
-		{"another version", "version 7; expected", helloPiece(func(h *hello) { h.Version = 7 })},
+		{"another version", frame.Remedy, helloPiece(func(h *hello) { h.Version++ })},
 		{"another mode of the registry", `broker "b2" has registry.mode = "every", and broker "b1" has "one"; expected one mode in a whole network`, helloPiece(func(h *hello) { h.ID, h.To, h.Registry = "b2", "b1", "every" })},
-		{"release 0.7", `broker "b2" runs a release before 0.8; ` + upgradeAdvice, helloPiece(func(h *hello) {
-			h.ID, h.To = "b2", "b1"
-			h.Fragments, h.Receipts = false, false
-		})},
 		{"refused", "the peer refused: who are you", textPiece(pieceRefuse, "who are you")},
 		{"cut", "handshake: in a message of", helloPiece(nil)[:20]},
 	} {

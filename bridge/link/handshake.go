@@ -2,7 +2,6 @@ package link
 
 import (
 	"bufio"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -21,34 +20,23 @@ import (
 // Protocol is the name of the link protocol.
 const Protocol = "callboard.link"
 
-// spoken is the range of protocol versions of this release. frame/DESIGN.md says when it changes.
-var spoken = frame.Versions{Oldest: 3, Newest: 4}
-
-// packedVersion is the first in which readings and selected values may be packed objects.
-const packedVersion = 4
-
 const (
 	maxID        = 256
 	maxHeartbeat = time.Minute // that a neighbour may ask for
 )
 
-// hello is the first piece of each side, the dialing one's first. Unknown
-// fields are ignored.
+// hello is the first piece of each side, the dialing one's first. Unknown fields
+// are ignored, so that a broker of any release is refused for its version.
 type hello struct {
 	Protocol  string `cbor:"protocol"`
-	Version   uint64 `cbor:"version"`   // the newest that the sender speaks
-	Oldest    uint64 `cbor:"oldest"`    // the oldest that it speaks
+	Version   uint64 `cbor:"version"`   // frame.Version
 	ID        string `cbor:"id"`        // the sender
 	To        string `cbor:"to"`        // whom the sender takes the other side for
 	Attempt   uint64 `cbor:"attempt"`   // grows with each dial of the sender; 0 from the other side
 	MaxFrame  uint64 `cbor:"max_frame"` // longest frame that the sender takes, bytes
 	Heartbeat uint64 `cbor:"heartbeat"` // longest silence of the sender, µs
 	Compress  bool   `cbor:"compress"`  // the sender asks for compression
-	Registry  string `cbor:"registry"`  // the sender's api.Mode, "one" if left out
-
-	// Both are required. Brokers before release 0.8 state the same version, but neither of these.
-	Fragments bool `cbor:"fragments,omitempty"` // the sender joins the fragments of long frames
-	Receipts  bool `cbor:"receipts,omitempty"`  // the sender answers marks
+	Registry  string `cbor:"registry"`  // the sender's api.Mode
 
 	KeptBytes uint64 `cbor:"kept_bytes,omitempty"` // of readings that the sender keeps on request; see sendqueue.Receiver
 
@@ -61,8 +49,6 @@ type hello struct {
 
 	Side          string `cbor:"side,omitempty"`            // the sender is this side of a pair and wants a witness, no session
 	TakeOverAfter uint64 `cbor:"take_over_after,omitempty"` // of that pair, µs
-
-	agreed uint64 // the negotiated version, set by decodeHello
 }
 
 var (
@@ -82,11 +68,16 @@ func must[T any](value T, err error) T {
 
 // refusal is an error that the other side is told.
 type refusal struct {
-	reason       string
-	needsUpgrade bool // the other side is an authenticated neighbour whose release is too old
+	reason         string
+	isOtherVersion bool
 }
 
 func (r *refusal) Error() string { return r.reason }
+
+func isOtherVersion(err error) bool {
+	r, ok := errors.AsType[*refusal](err)
+	return ok && r.isOtherVersion
+}
 
 func refuse(format string, args ...any) error { return &refusal{reason: fmt.Sprintf(format, args...)} }
 
@@ -102,10 +93,10 @@ func checkID(id api.BrokerID) error {
 
 func (l *Links) hello(to Neighbour, conn net.Conn, attempt, served uint64) []byte {
 	content, err := helloEncoding.Marshal(hello{
-		Protocol: Protocol, Version: spoken.Newest, Oldest: spoken.Oldest, ID: string(l.cfg.Self), To: string(to.ID), Attempt: attempt,
+		Protocol: Protocol, Version: frame.Version, ID: string(l.cfg.Self), To: string(to.ID), Attempt: attempt,
 		MaxFrame: uint64(l.cfg.MaxFrame), Heartbeat: uint64(l.cfg.Heartbeat.Microseconds()), Compress: l.compresses(to, conn),
 		Registry: string(l.cfg.Registry), Groups: l.groups(), Side: l.side, TakeOverAfter: uint64(l.takeOverAfter.Microseconds()),
-		Term: l.term.Load(), Served: served, RegistryBroker: string(l.cfg.RegistryBroker), Fragments: true, Receipts: true,
+		Term: l.term.Load(), Served: served, RegistryBroker: string(l.cfg.RegistryBroker),
 		KeptBytes: uint64(l.cfg.QueueBytes),
 	})
 	if err != nil {
@@ -129,13 +120,11 @@ func decodeHello(content []byte) (hello, error) {
 	if err := helloDecoding.Unmarshal(content, &h); err != nil {
 		return h, refuse("its hello cannot be read: %v", err)
 	}
-	var err error
-	h.agreed, err = spoken.Negotiate(frame.Versions{Oldest: h.Oldest, Newest: h.Version})
-	switch {
+	switch err := frame.CheckVersion(h.Version); {
 	case h.Protocol != Protocol:
 		return h, refuse("it speaks %.64q; expected %q", h.Protocol, Protocol)
 	case err != nil:
-		return h, refuse("%v", err)
+		return h, &refusal{reason: err.Error(), isOtherVersion: true}
 	case checkID(api.BrokerID(h.ID)) != nil:
 		return h, refuse("%v", checkID(api.BrokerID(h.ID)))
 	case h.MaxFrame < minMaxFrame:
@@ -237,11 +226,15 @@ func (o *opening) welcome(l *Links) (*peer, hello, error) {
 		return nil, hello{}, err
 	}
 	h, err := decodeHello(content)
+	p := l.neighbour(api.BrokerID(h.ID))
 	if err != nil {
+		if p != nil && isOtherVersion(err) && l.cfg.Transport.Verify(o.conn, p.configured()) == nil {
+			p.noteRefusal(err)
+			err = fmt.Errorf("broker %q: %w", h.ID, err)
+		}
 		o.answer(err)
 		return nil, h, err
 	}
-	p := l.neighbour(api.BrokerID(h.ID))
 	var n Neighbour
 	if p != nil {
 		n = p.configured()
@@ -265,9 +258,6 @@ func (o *opening) welcome(l *Links) (*peer, hello, error) {
 		}
 	}
 	if err != nil {
-		if r, ok := errors.AsType[*refusal](err); ok && r.needsUpgrade {
-			p.noteRefusal(r)
-		}
 		o.answer(err)
 		return p, h, err
 	}
@@ -297,14 +287,11 @@ func (o *opening) checkPeer(l *Links, h hello, n Neighbour) error {
 	case h.To != string(l.cfg.Self):
 		return refuse("it wants broker %q; this is %q", h.To, l.cfg.Self)
 	}
-	if mode := cmp.Or(h.Registry, string(api.ModeOne)); mode != string(l.cfg.Registry) {
-		return refuse("broker %q has registry.mode = %.64q, and broker %q has %q; expected one mode in a whole network", h.ID, mode, l.cfg.Self, l.cfg.Registry)
+	if h.Registry != string(l.cfg.Registry) {
+		return refuse("broker %q has registry.mode = %.64q, and broker %q has %q; expected one mode in a whole network", h.ID, h.Registry, l.cfg.Self, l.cfg.Registry)
 	}
 	if err := l.cfg.Transport.Verify(o.conn, n); err != nil {
 		return refuse("%v", err)
-	}
-	if !h.Fragments || !h.Receipts {
-		return &refusal{needsUpgrade: true, reason: fmt.Sprintf("broker %q runs a release before 0.8; upgrade that broker to 0.8 or later (see docs/6-brokers/upgrading.md)", h.ID)}
 	}
 	return nil
 }

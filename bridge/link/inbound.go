@@ -156,9 +156,6 @@ func (s *session) hand(decoder *frame.Decoder, all []*arrival) error {
 		if err != nil {
 			return err
 		}
-		if decoder.Skipped() > 0 {
-			s.noteSkipped()
-		}
 		s.peer.received.count(len(messages), a.frame)
 		s.backlog.add(messages)
 		if a.number > 0 {

@@ -18,7 +18,7 @@ import (
 // reachTime is how long a neighbour has to answer before it counts as unreachable.
 const reachTime = 2 * time.Second
 
-// waitsToBeDialed is part of the refusal of a knock, in all releases.
+// waitsToBeDialed is part of the refusal of a knock.
 const waitsToBeDialed = "waits to be dialed"
 
 var errKnocked = errors.New("the neighbour has asked to be dialed")

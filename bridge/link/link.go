@@ -220,7 +220,6 @@ func (l *Links) Send(frames ...*api.Frame) {
 		l.queueMu.Lock()
 		defer l.queueMu.Unlock()
 	}
-	var unpacker api.Unpacker
 	for i, frame := range frames {
 		if len(l.segments) > 0 && (i == 0 || frame.First) {
 			l.steps++
@@ -231,7 +230,7 @@ func (l *Links) Send(frames ...*api.Frame) {
 		o := l.newOutgoing(frame.Messages)
 		for _, to := range frame.To {
 			if p := l.neighbour(to.Neighbour); p != nil {
-				if g := p.send(to.Session, o, &unpacker); g != nil {
+				if g := p.send(to.Session, o); g != nil {
 					wake.Signal(g.wake)
 				}
 			}

@@ -150,11 +150,11 @@ func (p *peer) logProblem(err error) {
 }
 
 // noteRefusal shows in the status why a neighbour that dials this broker has no session.
-func (p *peer) noteRefusal(r *refusal) {
+func (p *peer) noteRefusal(err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.current == nil {
-		p.problem = r.reason
+		p.problem = err.Error()
 	}
 }
 
@@ -234,13 +234,10 @@ func (p *peer) carry(ctx context.Context, s *session) (next *session) {
 
 // send hands a frame to a session: to its writer, or to the segment that its
 // neighbour is on, which is returned.
-func (p *peer) send(session uint64, o outgoing, unpacker *api.Unpacker) *segment {
+func (p *peer) send(session uint64, o outgoing) *segment {
 	p.mu.Lock()
 	s := p.current
 	p.mu.Unlock()
-	if s != nil && s.version < packedVersion { // before the queues, so that they count the true sizes
-		o = p.links.newOutgoing(unpacker.Messages(o.messages))
-	}
 	switch {
 	case s != nil && s.number == session && s.segment != nil && s.reserve(o.weight):
 		s.segment.queue = append(s.segment.queue, queued{s, p.links.steps, o})
@@ -327,7 +324,7 @@ func (l *Links) admit(ctx context.Context, place *connlimit.Conn) {
 	raw.Close()
 	if ctx.Err() == nil && !errors.Is(err, errKnocked) {
 		told := l.log.Warn
-		if r := new(refusal); l.cfg.Moving && (errors.As(err, &r) || errors.Is(err, io.EOF)) { // a move has cut it short
+		if r := new(refusal); l.cfg.Moving && !isOtherVersion(err) && (errors.As(err, &r) || errors.Is(err, io.EOF)) { // a move has cut it short
 			told = l.log.Info
 		}
 		told("link refused", "remote", raw.RemoteAddr().String(), "error", err)

@@ -287,11 +287,6 @@ func (g *segment) renew() { g.step(&multicast.Retire{}) }
 
 // told takes a neighbour's message about a stream.
 func (g *segment) told(s *session, content []byte) error {
-	content, known := multicast.TrimMessage(content)
-	if !known {
-		s.noteSkipped()
-		return nil
-	}
 	m, err := multicast.ReadMessage(content)
 	if err != nil {
 		return err

@@ -31,18 +31,14 @@ type Vote struct {
 // Read returns the next message. It is valid until the next call.
 func (v *Vote) Read() ([]byte, error) {
 	v.o.raw.SetReadDeadline(time.Now().Add(voteSilence))
-	for {
-		kind, content, err := readPiece(v.o.r, v.buf, func(kind byte) int {
-			if kind == pieceVote || kind >= pieceUnknown {
-				return maxVote
-			}
-			return -1
-		})
-		v.buf = content
-		if err != nil || kind == pieceVote {
-			return content, err
+	_, content, err := readPiece(v.o.r, v.buf, func(kind byte) int {
+		if kind == pieceVote {
+			return maxVote
 		}
-	}
+		return -1
+	})
+	v.buf = content
+	return content, err
 }
 
 // Write sends a message.

@@ -26,7 +26,6 @@ const (
 	pieceFragment              // the next frame piece is a fragment of a frame (fragments.go)
 	pieceMark                  // asks for a receipt; empty
 	pieceReceipt               // when the next mark arrived, in µs since the session began (8 bytes)
-	pieceUnknown               // this kind and higher ones are skipped after the handshake
 )
 
 const (

@@ -57,7 +57,7 @@ func (r *robot) shareWhileAway(reading player.Reading) {
 		return
 	}
 	at := r.presses.valuesTime + 1
-	shown := &proximity.Values{Time: at, Timed: true}
+	shown := &proximity.Values{Time: at}
 	for _, v := range away.values.List {
 		p := r.session.owner.comparing.findPurpose(v.Argument)
 		if p.latches && v.Event && v.Until >= away.values.Time {

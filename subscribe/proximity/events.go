@@ -193,7 +193,7 @@ func (values *Values) find(argument uint64) int {
 
 // with returns a copy with a value. It has no other if the robot is away.
 func (values *Values) with(v Value) *Values {
-	next := &Values{Time: values.Time, Timed: true, Spells: values.Spells}
+	next := &Values{Time: values.Time, Spells: values.Spells}
 	if !values.Away {
 		next.List = slices.Clone(values.List)
 	}

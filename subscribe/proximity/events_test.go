@@ -6,7 +6,7 @@ import (
 )
 
 func buttonValues(at int64, pressed float64) *Values {
-	return &Values{Time: at, Timed: true, List: []Value{{Argument: 1, Number: pressed, Until: Forever, Event: true}}}
+	return &Values{Time: at, List: []Value{{Argument: 1, Number: pressed, Until: Forever, Event: true}}}
 }
 
 // The journal repeats a press at 1 s, which the last frame before the takeover may have covered.

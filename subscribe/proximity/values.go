@@ -42,10 +42,8 @@ type Values struct {
 	List []Value `wire:"2"`
 	Away bool    `wire:"3"`
 	New  bool    `wire:"4"` // the robot has had no reading yet, so earlier ticks do not miss it
-	// Timed is set with every List. Without it, release 0.8 would ignore the timeouts of rules.
-	Timed bool `wire:"5"`
 	// Spells are the recent past of the conditions that latches read, oldest first. A stage only passes them on.
-	Spells []Spell `wire:"6"`
+	Spells []Spell `wire:"5"`
 }
 
 // Spell is a time for which a condition kept its value, such as one press of a button. Its JSON is stored.

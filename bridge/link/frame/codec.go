@@ -1,14 +1,9 @@
 package frame
 
 import (
-	"errors"
 	"reflect"
 	"sync"
 )
-
-// ErrUnknown reports a well-formed message of a type that this release does not have.
-// Receivers skip it.
-var ErrUnknown = errors.New("unknown message type")
 
 // Codec encodes self-contained messages with the numbered fields of frames, but without a
 // session's tables. It is safe for concurrent use.
@@ -44,7 +39,7 @@ func (c *Codec) Append(b []byte, message any) ([]byte, error) {
 	return s.e.b, s.e.err
 }
 
-// Next decodes the first message of b and returns the bytes after it, also with ErrUnknown.
+// Next decodes the first message of b and returns the bytes after it.
 // The message does not refer to b.
 func (c *Codec) Next(b []byte) (message any, rest []byte, err error) {
 	s := c.spare.Get().(*scratch)
@@ -52,11 +47,8 @@ func (c *Codec) Next(b []byte) (message any, rest []byte, err error) {
 	s.d.data, s.d.budget = b, memoryBase+memoryFactor*len(b)
 	s.d.anyText = true // a standby copies the active's strings exactly
 	c.plan.decode(&s.d, reflect.ValueOf(&s.message).Elem())
-	switch {
-	case s.d.err != nil:
+	if s.d.err != nil {
 		return nil, nil, s.d.err
-	case s.d.unknown:
-		return nil, b[s.d.at:], ErrUnknown
 	}
 	return s.message, b[s.d.at:], nil
 }

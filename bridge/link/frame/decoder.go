@@ -3,7 +3,6 @@ package frame
 import (
 	"fmt"
 	"reflect"
-	"slices"
 	"unicode/utf8"
 
 	"callboard/bridge/overlay/api"
@@ -25,8 +24,7 @@ type Decoder struct {
 	keys    names[api.Key]
 	states  states
 	plain   [2]string // the last names that were written out: a shared reading has two
-	skipped int
-	anyText bool // strings need not be UTF-8
+	anyText bool      // strings need not be UTF-8
 
 	// of the present frame
 	input
@@ -35,8 +33,6 @@ type Decoder struct {
 	readings []*api.Reading
 	paths    [][]api.BrokerID
 	spare    []oneHit
-	depth    int  // of the unknown data being skipped
-	unknown  bool // the current message, or its body, has an unknown type
 }
 
 // NewDecoder begins a session.
@@ -49,7 +45,6 @@ func NewDecoder() *Decoder {
 
 // Decode reads a frame, which may refer to the shared readings beside it. The
 // messages do not refer to data. After an error the session cannot go on.
-// Unknown fields and messages are skipped.
 func (d *Decoder) Decode(data []byte, shared ...[]byte) ([]api.Message, error) {
 	d.input = input{data: data}
 	d.budget = memoryBase + memoryFactor*len(data)
@@ -60,7 +55,7 @@ func (d *Decoder) Decode(data []byte, shared ...[]byte) ([]api.Message, error) {
 		d.readings = append(d.readings, nil)
 	}
 	clear(d.paths)
-	d.paths, d.skipped = d.paths[:0], 0
+	d.paths = d.paths[:0]
 	all := make([]api.Message, d.length(messages.least, 16))
 	for i := range all {
 		if n := d.notify(len(all) - i); n != nil {
@@ -72,10 +67,7 @@ func (d *Decoder) Decode(data []byte, shared ...[]byte) ([]api.Message, error) {
 		} else {
 			messages.decode(d, reflect.ValueOf(&all[i]).Elem())
 		}
-		if d.unknown {
-			all[i], d.unknown = nil, false
-			d.skipped++
-		} else if d.err == nil {
+		if d.err == nil {
 			d.check(all[i])
 			d.states.keep(all[i])
 		}
@@ -92,14 +84,8 @@ func (d *Decoder) Decode(data []byte, shared ...[]byte) ([]api.Message, error) {
 	if d.err != nil {
 		return nil, fmt.Errorf("frame of %d bytes: %w", len(data), d.err)
 	}
-	if d.skipped > 0 {
-		all = slices.DeleteFunc(all, func(m api.Message) bool { return m == nil })
-	}
 	return all, nil
 }
-
-// Skipped returns the number of messages of unknown types in the last frame.
-func (d *Decoder) Skipped() int { return d.skipped }
 
 // charge counts memory that is about to be taken.
 func (d *Decoder) charge(bytes int) {

@@ -14,6 +14,9 @@ import (
 // maxField bounds field numbers, since each unused number below the highest costs a byte.
 const maxField = 255
 
+// unused is CBOR's undefined. It fills the position of a number that no field has.
+const unused = 0xf7
+
 // field is a numbered part of a struct or union.
 type field struct {
 	*plan
@@ -39,28 +42,34 @@ func (p *plans) structure(t reflect.Type) *plan {
 			e.b = cborhead.AppendHead(e.b, cborhead.Array, uint64(len(slots)))
 			for _, f := range slots {
 				if f == nil {
-					e.b = append(e.b, absent)
+					e.b = append(e.b, unused)
 				} else {
 					f.encode(e, v.FieldByIndex(f.index))
 				}
 			}
 		},
 		decode: func(d *Decoder, v reflect.Value) {
-			left := d.head(cborhead.Array, name)
-			for _, f := range slots {
-				switch present := d.has(&left); {
-				case present && f != nil:
+			count := d.fieldCount(name, len(slots), len(slots))
+			for _, f := range slots[:count] {
+				if f == nil {
+					d.tag(unused, "an unused field")
+				} else {
 					f.decode(d, v.FieldByIndex(f.index))
-				case present:
-					d.skip(1)
-				case f != nil && f.required:
-					d.fail("%s lacks field %d (%s)", name, f.number, f.name)
 				}
 			}
-			d.skip(left)
 		},
 		least: 1, shape: "struct", parts: fields,
 	}
+}
+
+// fieldCount reads the head of a struct, and returns its number of fields, or 0 after an error.
+func (in *input) fieldCount(name string, least, most int) int {
+	count := in.head(cborhead.Array, name)
+	if count < uint64(least) || count > uint64(most) {
+		in.fail("%s has %d fields; expected %d", name, count, most)
+		return 0
+	}
+	return int(count)
 }
 
 // fields reads the wire tags of the struct at index path at. It panics on a missing or

@@ -35,7 +35,7 @@ func FuzzDecode(f *testing.F) {
 		f.Add(first, second)
 	}
 	strict, err := cbor.DecOptions{
-		IndefLength: cbor.IndefLengthForbidden, MaxNestedLevels: 32 + maxDepth, MaxArrayElements: 1 << 20,
+		IndefLength: cbor.IndefLengthForbidden, MaxNestedLevels: 32, MaxArrayElements: 1 << 20,
 	}.DecMode()
 	if err != nil {
 		f.Fatal(err)

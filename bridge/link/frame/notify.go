@@ -33,19 +33,8 @@ func (d *Decoder) notify(left int) *api.NotifyMessage {
 	}
 	d.at += len(notifyHead)
 	d.charge(int(unsafe.Sizeof(api.NotifyMessage{})))
-	fields := d.head(cborhead.Array, "NotifyMessage")
-	var reading *api.Reading
-	if d.has(&fields) {
-		reading = d.reading()
-	}
-	var m *api.NotifyMessage
-	if d.has(&fields) {
-		m = d.withHits(reading, left)
-	} else {
-		m = &api.NotifyMessage{Reading: reading}
-	}
-	d.skip(fields)
-	return m
+	d.array(2, "NotifyMessage")
+	return d.withHits(d.reading(), left)
 }
 
 // withHits reads a notification's hits and allocates the message with them.
@@ -77,80 +66,46 @@ func list[T any](d *Decoder, item func(*Decoder, *T)) (all []T) {
 }
 
 func (d *Decoder) hit(h *api.KeyHit) {
-	left := d.head(cborhead.Array, "KeyHit")
-	if d.has(&left) {
-		d.key(&h.Key)
-	}
-	if d.has(&left) {
-		h.Seq = d.head(cborhead.Uint, "a whole number")
-	}
-	if d.has(&left) {
-		set := d.epoch()
-		h.Attachment, h.Edge, h.Revision = set.Attachment, set.Edge, set.Revision
-	}
-	if d.has(&left) {
-		h.Names = list(d, (*Decoder).matched)
-	}
-	if d.has(&left) {
-		h.Incarnation = d.uint(math.MaxUint64)
-	}
-	if d.has(&left) {
+	count := d.fieldCount("KeyHit", 5, 6)
+	d.key(&h.Key)
+	h.Seq = d.head(cborhead.Uint, "a whole number")
+	set := d.epoch()
+	h.Attachment, h.Edge, h.Revision = set.Attachment, set.Edge, set.Revision
+	h.Names = list(d, (*Decoder).matched)
+	h.Incarnation = d.uint(math.MaxUint64)
+	if count == 6 {
 		h.IsReplaceable = d.bool()
 	}
-	d.skip(left)
 }
 
 func (d *Decoder) matched(m *protocol.Matched) {
-	left := d.head(cborhead.Array, "Matched")
-	if d.has(&left) {
-		m.ID = d.name()
-	}
-	if d.has(&left) && !d.null() {
+	count := d.fieldCount("Matched", 3, 4)
+	m.ID = d.name()
+	if !d.null() {
 		m.State = new(d.bool())
 	}
-	if d.has(&left) {
-		m.Values = d.bytes()
-	}
-	if d.has(&left) {
+	m.Values = d.bytes()
+	if count == 4 {
 		m.Blind = d.bool()
 	}
-	d.skip(left)
 }
 
 func (d *Decoder) readingFields() *api.Reading {
 	d.charge(int(unsafe.Sizeof(api.Reading{})))
-	r, left := new(api.Reading), d.head(cborhead.Array, "Reading")
-	if d.has(&left) {
-		r.Robot = d.name()
-	}
-	if d.has(&left) {
-		r.Interface = d.name()
-	}
-	if d.has(&left) {
-		r.Index = int(d.int(bits.UintSize))
-	}
-	if d.has(&left) {
-		r.Time = d.float()
-	}
-	if d.has(&left) {
-		r.JSON = d.bytes()
-	}
-	if d.has(&left) {
-		r.Messages = d.bytes()
-	}
-	if d.has(&left) {
-		r.Arrived = api.Instant(d.int(64))
-	}
-	if d.has(&left) {
-		r.Turn = api.Turn(d.uint(math.MaxUint64))
-	}
-	if d.has(&left) {
-		r.Roster = d.uint(math.MaxUint64)
-	}
-	if d.has(&left) {
+	count := d.fieldCount("Reading", 9, 10)
+	r := new(api.Reading)
+	r.Robot = d.name()
+	r.Interface = d.name()
+	r.Index = int(d.int(bits.UintSize))
+	r.Time = d.float()
+	r.JSON = d.bytes()
+	r.Messages = d.bytes()
+	r.Arrived = api.Instant(d.int(64))
+	r.Turn = api.Turn(d.uint(math.MaxUint64))
+	r.Roster = d.uint(math.MaxUint64)
+	if count == 10 {
 		r.Trial = uint32(d.uint(math.MaxUint32))
 	}
-	d.skip(left)
 	return r
 }
 

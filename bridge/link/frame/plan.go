@@ -14,12 +14,11 @@ import (
 
 // plan encodes and decodes the values of one type. Plans are built once, by reflection.
 type plan struct {
-	encode   func(*Encoder, reflect.Value)
-	decode   func(*Decoder, reflect.Value)
-	least    int     // minimum size of a value, in bytes
-	shape    string  // the encoding, without Go names
-	parts    []field // a struct's fields or a union's types, in order of their numbers
-	required bool    // the zero value is invalid, so a field of this type cannot be absent
+	encode func(*Encoder, reflect.Value)
+	decode func(*Decoder, reflect.Value)
+	least  int     // minimum size of a value, in bytes
+	shape  string  // the encoding, without Go names
+	parts  []field // a struct's fields or a union's types, in order of their numbers
 }
 
 // walk visits every nested part with its path of numbers, such as 5.2.1.
@@ -195,7 +194,7 @@ func (p *plans) pointer(t reflect.Type) *plan {
 			v.Set(reflect.New(t.Elem()))
 			inner.decode(d, v.Elem())
 		},
-		least: 1, shape: "*" + inner.shape, parts: inner.parts, required: required,
+		least: 1, shape: "*" + inner.shape, parts: inner.parts,
 	}
 }
 
@@ -213,7 +212,7 @@ func (p *plans) textMap(t reflect.Type) *plan {
 }
 
 // union is the plan of an interface whose values are pointers to the types:
-// the type's number, then its fields. An unknown type is skipped and sets Decoder.unknown.
+// the type's number, then its fields.
 func (p *plans) union(name string, types Types) *plan {
 	var parts []field
 	numbers := map[reflect.Type]uint64{}
@@ -247,8 +246,7 @@ func (p *plans) union(name string, types Types) *plan {
 				return
 			}
 			if n >= size || known[n] == nil {
-				d.skip(1)
-				d.unknown = true
+				d.fail("%s: unknown type %d", name, n)
 				return
 			}
 			d.charge(int(known[n].Size()))
@@ -256,7 +254,7 @@ func (p *plans) union(name string, types Types) *plan {
 			inner[n].decode(d, value.Elem())
 			v.Set(value)
 		},
-		least: 2 + 1, shape: "union", parts: parts, required: true,
+		least: 2 + 1, shape: "union", parts: parts,
 	}
 }
 

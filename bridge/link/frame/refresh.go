@@ -6,12 +6,11 @@ import (
 
 	"callboard/bridge/overlay/api"
 	"callboard/internal/cborhead"
-	"callboard/subscribe/protocol"
 )
 
 // Refreshes are nearly all that an idle link carries, so they avoid reflection, like notifications.
 
-// refreshHead begins a refresh that has exactly the fields of this release. Others follow their plan.
+// refreshHead begins a refresh: an array of its type's number and its five fields.
 const refreshHead = "\x82\x01\x85"
 
 func (e *Encoder) refresh(m *api.RefreshMessage) {
@@ -30,36 +29,15 @@ func (d *Decoder) refresh() *api.RefreshMessage {
 	if d.rest() < len(refreshHead) || string(d.data[d.at:][:len(refreshHead)]) != refreshHead {
 		return nil
 	}
-	d.at += len(refreshHead) - 1
+	d.at += len(refreshHead)
 	d.charge(int(unsafe.Sizeof(api.RefreshMessage{})))
 	m := &api.RefreshMessage{}
-	left := d.head(cborhead.Array, "RefreshMessage")
-	if d.has(&left) {
-		d.key(&m.Key)
-	}
-	if d.has(&left) {
-		m.Epoch = d.epoch()
-	}
-	if d.has(&left) {
-		m.Num = d.uint(math.MaxUint64)
-	}
-	if d.has(&left) {
-		m.Known = d.uint(math.MaxUint64)
-	}
-	if d.has(&left) {
-		m.Cursor = d.cursor()
-	}
+	d.key(&m.Key)
+	m.Epoch = d.epoch()
+	m.Num = d.uint(math.MaxUint64)
+	m.Known = d.uint(math.MaxUint64)
+	d.array(2, "Cursor")
+	m.Cursor.Incarnation = d.uint(math.MaxUint64)
+	m.Cursor.Seq = d.uint(math.MaxUint64)
 	return m
-}
-
-func (d *Decoder) cursor() (c protocol.Cursor) {
-	left := d.head(cborhead.Array, "Cursor")
-	if d.has(&left) {
-		c.Incarnation = d.uint(math.MaxUint64)
-	}
-	if d.has(&left) {
-		c.Seq = d.uint(math.MaxUint64)
-	}
-	d.skip(left)
-	return c
 }

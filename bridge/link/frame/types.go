@@ -6,7 +6,7 @@ import (
 	"callboard/bridge/overlay/api"
 )
 
-// Types assigns wire numbers to message types. A number is never changed or reused.
+// Types assigns wire numbers to message types.
 type Types map[uint64]reflect.Type
 
 var messageTypes = Types{

@@ -163,18 +163,6 @@ const MaxMessage = 1 + 4 + 8 + MaxDatagram
 // lengths of messages behind their kind; that of a Fill is its least.
 var lengths = [...]int{kindOffer: 34, kindJoin: 8, kindStart: 22, kindPlace: 8, kindAsk: 20, kindFill: 15, kindOff: 9}
 
-// TrimMessage removes the fields that a later release appended to a message, and reports
-// whether this release knows its kind. A Fill has no fixed length and cannot be extended.
-func TrimMessage(b []byte) (trimmed []byte, known bool) {
-	switch {
-	case len(b) == 0 || b[0] == kindFill:
-		return b, true
-	case int(b[0]) >= len(lengths):
-		return nil, false
-	}
-	return b[:min(len(b), 1+lengths[b[0]])], true
-}
-
 // ReadMessage reads what Append has written. It keeps nothing of b.
 func ReadMessage(b []byte) (Message, error) {
 	if len(b) == 0 {

@@ -24,8 +24,7 @@ type Config struct {
 	Encode func(api.Message) ([]byte, error)
 	// MaxBytes is the memory above which backlogs of notifications are cut. 0 means no limit.
 	MaxBytes int
-	// KeptBytes is the limit of the Receiver at the other end. With 0, lanes that are out of
-	// sync each send their own copy of a reading.
+	// KeptBytes is the limit of the Receiver at the other end.
 	KeptBytes int
 }
 

@@ -172,7 +172,7 @@ func (r *rig) showValue(number float64, until int64) {
 	r.now += 0.1
 	pressed := proximity.Value{Argument: r.book.Subscriptions()[0].Arguments()[0].ID(), Number: number, Until: until}
 	f := proximity.NewFrame(int64(r.now*1e6), nil, nil, false)
-	f.Fleet = &proximity.Fleet{Members: []proximity.Member{{Robot: "button", Values: &proximity.Values{Timed: true, List: []proximity.Value{pressed}}}}}
+	f.Fleet = &proximity.Fleet{Members: []proximity.Member{{Robot: "button", Values: &proximity.Values{List: []proximity.Value{pressed}}}}}
 	r.latchByFleet("", f, true)
 }
 

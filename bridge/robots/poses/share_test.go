@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"callboard/bridge/drive/expiry"
+	"callboard/bridge/link/frame"
 	"callboard/internal/testing/wiretest"
 	"callboard/subscribe/proximity"
 )
@@ -17,8 +18,8 @@ func TestWireIsPinned(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	wiretest.Schema(t, codec.Schema())
-	if got, err := Decode(wiretest.WithField(data)); err != nil || !reflect.DeepEqual(got, want) {
+	wiretest.Schema(t, frame.Version, codec.Schema())
+	if got, err := Decode(data); err != nil || !reflect.DeepEqual(got, want) {
 		t.Errorf("decoded %+v, %v", got, err)
 	}
 	for n := range data {

@@ -121,7 +121,7 @@ func (m Missed) frameWith(isTrue bool) *proximity.Frame {
 	if present := members[m.member].Values; !present.Away {
 		list = append(list, present.List...)
 	}
-	members[m.member].Values = &proximity.Values{List: list, Timed: true}
+	members[m.member].Values = &proximity.Values{List: list}
 	f := proximity.NewFrame(m.frame.Time, nil, nil, true)
 	f.Fleet = &proximity.Fleet{Members: members, Unheard: m.frame.Fleet.Unheard}
 	return f

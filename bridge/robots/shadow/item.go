@@ -3,7 +3,6 @@
 package shadow
 
 import (
-	"errors"
 	"fmt"
 	"math"
 	"reflect"
@@ -198,12 +197,11 @@ func (s *State) finite() {
 	}
 }
 
-// Parse reads items, skipping unknown types and fields. They do not refer to b.
+// Parse reads items. They do not refer to b.
 func Parse(b []byte) (all []Item, err error) {
 	for len(b) > 0 {
 		var item any
 		switch item, b, err = codec.Next(b); {
-		case errors.Is(err, frame.ErrUnknown):
 		case err != nil:
 			return all, fmt.Errorf("shadow: item %d: %w", len(all), err)
 		case hasEmptyMark(item):

@@ -2,8 +2,10 @@ package shadow
 
 import (
 	"reflect"
+	"slices"
 	"testing"
 
+	"callboard/bridge/link/frame"
 	"callboard/bridge/overlay/api"
 	"callboard/internal/testing/wiretest"
 	"callboard/player"
@@ -34,16 +36,13 @@ func TestWireIsPinned(t *testing.T) {
 		&State{Robot: "r", Trial: &Trial{Number: 3}},
 	}
 	var current [][]byte
-	var later []byte
 	for _, item := range all {
-		b := Append(nil, item)
-		current = append(current, b)
-		later = append(append(later, wiretest.UnknownMessage...), wiretest.WithField(b)...)
+		current = append(current, Append(nil, item))
 	}
-	wiretest.Schema(t, codec.Schema())
-	wiretest.Golden(t, current, func(b []byte) error { _, err := Parse(b); return err })
-	if got, err := Parse(later); err != nil || !reflect.DeepEqual(got, all) {
-		t.Errorf("items of a later release: %+v, %v", values(got), err)
+	wiretest.Schema(t, frame.Version, codec.Schema())
+	wiretest.Golden(t, frame.Version, current)
+	if got, err := Parse(slices.Concat(current...)); err != nil || !reflect.DeepEqual(got, all) {
+		t.Errorf("decoded %+v, %v", values(got), err)
 	}
 }
 

@@ -1,129 +1,58 @@
-// Package wiretest pins wire formats in testdata and imitates a peer of a later release.
-// With CALLBOARD_UPDATE_WIRE=1, tests append to the pinned files. They never remove a line.
+// Package wiretest pins the messages between brokers in testdata, with the version of their protocol.
+// With CALLBOARD_UPDATE_WIRE=1, tests rewrite the pinned files, but only for a higher version.
 package wiretest
 
 import (
 	"encoding/hex"
+	"errors"
 	"fmt"
 	"os"
-	"slices"
 	"strings"
 	"testing"
+
+	"github.com/google/go-cmp/cmp"
 )
 
-// UnknownMessage is a message of type 200 with one field.
-const UnknownMessage = "\x82\x18\xc8\x81\x63new"
-
-// WithField returns a copy of an encoded message with one more field. The message's type
-// number and field count must be below 23.
-func WithField(message []byte) []byte {
-	b := slices.Concat(message, []byte("\x82\x63new\x07"))
-	b[2]++
-	return b
-}
-
-// Golden checks that testdata/wire.golden has the current encodings, and that every
-// earlier encoding in it still decodes.
-func Golden(t *testing.T, current [][]byte, decode func([]byte) error) {
+// Golden compares encoded messages with testdata/wire.golden.
+func Golden(t *testing.T, version int, messages [][]byte) {
 	t.Helper()
-	const file = "testdata/wire.golden"
-	pinned := read(t, file)
-	for i, line := range pinned {
-		b, err := hex.DecodeString(line)
-		if err == nil {
-			err = decode(b)
-		}
-		if err != nil {
-			t.Errorf("%s:%d: %v", file, i+1, err)
-		}
+	var lines []string
+	for _, message := range messages {
+		lines = append(lines, hex.EncodeToString(message))
 	}
-	var added []string
-	for _, b := range current {
-		if line := hex.EncodeToString(b); !slices.Contains(pinned, line) {
-			added = append(added, line)
-		}
-	}
-	pin(t, file, pinned, added)
+	pin(t, "testdata/wire.golden", version, lines)
 }
 
-// Schema compares lines of "path encoding name" with testdata/wire.schema. It accepts a rename,
-// and fails if a number changes, disappears without being retired, or is reused.
-func Schema(t *testing.T, current []string) {
+// Schema compares the lines that describe messages with testdata/wire.schema.
+func Schema(t *testing.T, version int, lines []string) {
 	t.Helper()
-	const file = "testdata/wire.schema"
-	pinned := read(t, file)
-	added, problems := compare(pinned, current)
-	for _, problem := range problems {
-		t.Errorf("%s: %s", file, problem)
-	}
-	pin(t, file, pinned, added)
+	pin(t, "testdata/wire.schema", version, lines)
 }
 
-type entry struct{ path, shape, name string }
-
-func parse(line string) entry {
-	words := append(strings.Fields(line), "", "", "")
-	return entry{words[0], words[1], words[2]}
-}
-
-// scopedName identifies an entry by its parent's path and its Go name.
-func (e entry) scopedName() string { return e.path[:strings.LastIndex(e.path, ".")+1] + e.name }
-
-func compare(pinned, current []string) (added, problems []string) {
-	var retired []string
-	before, byPath, byName := map[string]bool{}, map[string]entry{}, map[string]entry{}
-	for _, line := range pinned {
-		e := parse(line)
-		before[e.path] = true
-		if e.shape == "retired" {
-			retired = append(retired, e.path+".")
-		}
-	}
-	for _, line := range current {
-		e := parse(line)
-		byPath[e.path], byName[e.scopedName()] = e, e
-		if !before[e.path] {
-			added = append(added, line)
-		}
-	}
-	for _, line := range pinned {
-		old := parse(line)
-		now, exists := byPath[old.path]
-		namesake, named := byName[old.scopedName()]
-		switch {
-		case slices.ContainsFunc(retired, func(r string) bool { return strings.HasPrefix(old.path+".", r) }):
-			if exists {
-				problems = append(problems, fmt.Sprintf("%s reuses the retired number %s", now.name, old.path))
-			}
-		case named && namesake.path != old.path:
-			problems = append(problems, fmt.Sprintf("%s was renumbered from %s to %s", old.name, old.path, namesake.path))
-		case !exists:
-			problems = append(problems, fmt.Sprintf("%q is gone; restore it, or replace its encoding with \"retired\"", line))
-		case now.shape != old.shape:
-			problems = append(problems, fmt.Sprintf("%q changed to %s; use a new number", line, now.shape))
-		}
-	}
-	return added, problems
-}
-
-func read(t *testing.T, file string) []string {
+func pin(t *testing.T, file string, version int, lines []string) {
 	t.Helper()
-	b, err := os.ReadFile(file)
+	if err := compare(file, version, lines, os.Getenv("CALLBOARD_UPDATE_WIRE") != ""); err != nil {
+		t.Errorf("%s: %v", file, err)
+	}
+}
+
+func compare(file string, version int, lines []string, mayUpdate bool) error {
+	pinned, err := os.ReadFile(file)
 	if err != nil {
-		t.Fatal(err)
+		return err
 	}
-	return strings.FieldsFunc(string(b), func(r rune) bool { return r == '\n' })
-}
-
-func pin(t *testing.T, file string, pinned, added []string) {
-	t.Helper()
+	var pinnedVersion int
+	if _, err := fmt.Sscanf(string(pinned), "version %d", &pinnedVersion); err != nil {
+		return fmt.Errorf("the first line has no version: %w", err)
+	}
+	current := fmt.Sprintf("version %d\n%s\n", version, strings.Join(lines, "\n"))
 	switch {
-	case len(added) == 0:
-	case t.Failed() || os.Getenv("CALLBOARD_UPDATE_WIRE") == "":
-		t.Errorf("%s lacks these lines; if the change is intended, run with CALLBOARD_UPDATE_WIRE=1:\n%s", file, strings.Join(added, "\n"))
-	default:
-		if err := os.WriteFile(file, []byte(strings.Join(append(pinned, added...), "\n")+"\n"), 0o644); err != nil {
-			t.Error(err)
-		}
+	case current == string(pinned):
+		return nil
+	case version <= pinnedVersion:
+		return fmt.Errorf("the messages have changed; raise frame.Version, as bridge/link/frame/DESIGN.md describes (-pinned +current):\n%s", cmp.Diff(string(pinned), current))
+	case !mayUpdate:
+		return errors.New("the version was raised; run this test with CALLBOARD_UPDATE_WIRE=1")
 	}
+	return os.WriteFile(file, []byte(current), 0o644)
 }

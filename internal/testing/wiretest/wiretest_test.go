@@ -1,23 +1,33 @@
 package wiretest
 
 import (
+	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 )
 
-func TestCompare(t *testing.T) {
-	pinned := []string{"1 bool A", "2 bool B", "3 retired C", "3.1 text D"}
-	for current, want := range map[string]string{
-		"1 bool A,2 bool Renamed":    "",
-		"1 bool A,2 bool B,4 text E": "4 text E",
-		"1 bool B,2 bool A":          "A was renumbered from 1 to 2",
-		"1 bool A":                   `"2 bool B" is gone`,
-		"1 bool A,2 text B":          "changed to text",
-		"1 bool A,2 bool B,3 bool E": "E reuses the retired number 3",
+func TestAChangeNeedsAHigherVersion(t *testing.T) {
+	file := filepath.Join(t.TempDir(), "wire.schema")
+	if err := os.WriteFile(file, []byte("version 6\n1 bool A\n"), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	for _, step := range []struct {
+		version   int
+		line      string
+		mayUpdate bool
+		want      string
+	}{
+		{6, "1 bool A", false, "<nil>"},
+		{6, "1 text A", true, "raise frame.Version"},
+		{7, "1 text A", false, "CALLBOARD_UPDATE_WIRE=1"},
+		{7, "1 text A", true, "<nil>"},
+		{7, "1 text A", false, "<nil>"},
+		{7, "1 bool A", true, "raise frame.Version"},
 	} {
-		added, problems := compare(pinned, strings.Split(current, ","))
-		if got := strings.Join(append(added, problems...), ";"); !strings.Contains(got, want) || want == "" && got != "" {
-			t.Errorf("%s: %q; expected %q", current, got, want)
+		if err := compare(file, step.version, []string{step.line}, step.mayUpdate); !strings.Contains(fmt.Sprint(err), step.want) {
+			t.Errorf("%+v: %v", step, err)
 		}
 	}
 }

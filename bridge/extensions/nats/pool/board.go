@@ -21,7 +21,7 @@ type Board struct {
 	beats    map[string]beat
 	limits   map[string]string
 
-	ignoresHolds map[string]bool // by broker: its last beat lacked holdsHeader
+	hasOtherVersion map[string]bool // by broker, as of its last beat
 }
 
 // player is a Player server in the bucket.
@@ -33,15 +33,16 @@ type player struct {
 
 // claim says which broker reads a Player server.
 type claim struct {
-	Broker string `json:"broker,omitempty"` // "": it was given up
-	Turn   uint64 `json:"turn"`             // higher with each broker: see api.Turn
+	Broker string `json:"owner,omitempty"` // "": it was given up
+	Turn   uint64 `json:"turn"`            // higher with each broker: see api.Turn
 	// Configured says that the broker's own configuration lists the server. It is not the
 	// fleet's then, whether that broker lives or not (E5).
-	Configured bool `json:"configured,omitempty"`
+	Configured bool `json:"listed,omitempty"`
 	// Owed lists the keys of the stops that are owed and of the holds; see package stopkeys. Each new claim inherits it.
 	Owed []string `json:"owed,omitempty"`
 
 	revision uint64 // 0: there was never one
+	version  uint64 // frame.Version of its writer; 0 up to release 0.9
 }
 
 // beat is the last sign of life of a broker.
@@ -51,7 +52,7 @@ type beat struct {
 }
 
 func newBoard() *Board {
-	return &Board{players: map[string]*player{}, claims: map[string]claim{}, beats: map[string]beat{}, limits: map[string]string{}, ignoresHolds: map[string]bool{}}
+	return &Board{players: map[string]*player{}, claims: map[string]claim{}, beats: map[string]beat{}, limits: map[string]string{}, hasOtherVersion: map[string]bool{}}
 }
 
 // take takes in a change of the bucket. A key without a value is gone.
@@ -73,7 +74,7 @@ func (b *Board) take(key string, value []byte, revision uint64) {
 	case claimKey:
 		var c claim
 		if json.Unmarshal(value, &c) != nil || c.Turn == 0 || c.Turn > maxTurn {
-			c = claim{} // what is no claim claims nothing
+			c = claim{version: c.version} // what is no claim claims nothing
 		}
 		c.revision, b.edited = revision, revision
 		b.claims[name] = c

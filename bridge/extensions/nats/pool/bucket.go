@@ -118,7 +118,7 @@ func (b *Bucket) update(ctx context.Context, board *Board) (err error) {
 		more, err = natsconn.Read(ctx, b.js, "KV_"+b.keys.Bucket(), board.revision+1, func(m *jetstream.RawStreamMsg) error {
 			key := strings.TrimPrefix(m.Subject, b.subject(""))
 			board.take(key, m.Data, m.Sequence)
-			board.noteHoldsHeader(key, m)
+			board.noteVersion(key, m)
 			return nil
 		})
 	}

@@ -4,20 +4,10 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"strings"
-
-	"github.com/nats-io/nats.go/jetstream"
 
 	"callboard/bridge/drive/stopkeys"
 	"callboard/bridge/extensions/nats/natsconn"
 	"callboard/bridge/robots/memory"
-)
-
-const (
-	// holdsHeader marks the beats of a broker that enforces the holds in its claims.
-	holdsHeader = "Callboard-Holds"
-	// poolVersion is the value of holdsHeader. Releases up to 0.8 send 1, and accept any value.
-	poolVersion = "2"
 )
 
 // StoredHolds returns the holds of the server's robots, including those of earlier holders.
@@ -48,30 +38,6 @@ func (h *Holding) StoreHolds(ctx context.Context, add, remove []stopkeys.Hold) e
 		}
 	}
 	return err
-}
-
-// noteHoldsHeader records whether the sender of a beat enforces holds.
-func (b *Board) noteHoldsHeader(key string, m *jetstream.RawStreamMsg) {
-	if strings.HasPrefix(key, brokerKey) && len(m.Data) > 0 { // the marker of an expired beat is empty
-		b.ignoresHolds[string(m.Data)] = m.Header.Get(holdsHeader) == ""
-	}
-}
-
-// admitted returns the brokers that may read the pool's servers. It logs each of the others once.
-func (m *Member) admitted(living []string) (brokers []string) {
-	var refused []string
-	for _, id := range living {
-		if !m.board.ignoresHolds[id] {
-			brokers = append(brokers, id)
-			continue
-		}
-		refused = append(refused, id)
-		if !slices.Contains(m.refused, id) {
-			m.log.Error("a broker does not enforce holds, so the pool gives it no Player servers; upgrade that broker to 0.8 or later", "member", id)
-		}
-	}
-	m.refused = refused
-	return brokers
 }
 
 // dropHolds returns a claim's keys without its holds and records. A broker that lists the server itself

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"reflect"
 	"slices"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -15,6 +16,7 @@ import (
 	"callboard/bridge/config"
 	"callboard/bridge/drive/stopkeys"
 	"callboard/bridge/extensions/nats/natsconn"
+	"callboard/bridge/link/frame"
 	"callboard/internal/clock"
 	"callboard/internal/deadline"
 	"callboard/internal/metric"
@@ -80,7 +82,10 @@ type Member struct {
 	warned  map[string]uint64 // by key: the turn of a claim that warnAbandoned has logged
 	failing bool
 
-	refused     []string     // live brokers that admitted has logged
+	refused           []string // living brokers of other versions
+	reported          []string // those that admitted has logged
+	hasReportedClaims bool     // see reportLaterClaims
+
 	robots      atomic.Value // []string: see Robots
 	warnedHolds map[stopkeys.Hold]bool
 
@@ -95,6 +100,7 @@ type Member struct {
 type settled struct {
 	edited  uint64
 	brokers []string
+	refused int
 }
 
 // New makes a member. Run connects.
@@ -187,7 +193,7 @@ func (m *Member) beat(ctx context.Context) {
 	for goOn := true; goOn; goOn = deadline.Pause(ctx, beatEach) {
 		sent := time.Now()
 		asking, cancel := context.WithTimeout(ctx, natsconn.AskWait)
-		message := &nats.Msg{Subject: m.bucket.Load().writeSubject(brokerKey + natsconn.Key(id)), Data: []byte(id), Header: nats.Header{holdsHeader: {poolVersion}}}
+		message := &nats.Msg{Subject: m.bucket.Load().writeSubject(brokerKey + natsconn.Key(id)), Data: []byte(id), Header: nats.Header{versionHeader: {strconv.Itoa(frame.Version)}}}
 		ack, err := m.bucket.Load().js.PublishMsg(asking, message, jetstream.WithMsgTTL(brokerTTL), jetstream.WithRetryAttempts(0))
 		cancel()
 		m.up.Set(metric.Bool(err == nil))
@@ -225,8 +231,9 @@ func (m *Member) round(ctx context.Context) (wrote bool, err error) {
 	if m.pulse.take(m.board, beaten); m.pulse.beats < joinAfter || m.board.revision < m.written {
 		return false, nil
 	}
-	now := settled{m.board.edited, m.admitted(m.pulse.living(m.config.Broker))}
-	if now.edited == m.settled.edited && slices.Equal(now.brokers, m.settled.brokers) {
+	brokers := m.admitted(m.pulse.living(m.config.Broker))
+	now := settled{m.board.edited, brokers, len(m.refused)}
+	if now.edited == m.settled.edited && now.refused == m.settled.refused && slices.Equal(now.brokers, m.settled.brokers) {
 		return false, m.compareLimits(ctx, now.brokers)
 	}
 	m.brokers.Set(float64(len(now.brokers)))
@@ -234,6 +241,7 @@ func (m *Member) round(ctx context.Context) (wrote bool, err error) {
 	m.read(changes)
 	m.warnAbandoned(now.brokers)
 	m.warnAbandonedHolds()
+	m.reportLaterClaims()
 	if len(changes) == 0 {
 		m.settled = now
 	}
@@ -248,7 +256,7 @@ func (m *Member) changes(brokers []string) map[string]claim {
 		if configured {
 			c.Owed = m.dropHolds(c)
 		}
-		changes[key] = claim{self, max(c.Turn+1, uint64(m.config.Clock.Micro())), configured, c.Owed, c.revision}
+		changes[key] = claim{Broker: self, Turn: max(c.Turn+1, uint64(m.config.Clock.Micro())), Configured: configured, Owed: c.Owed, revision: c.revision}
 	}
 	giveUp := func(key string) {
 		c := m.board.claims[key]
@@ -257,7 +265,7 @@ func (m *Member) changes(brokers []string) map[string]claim {
 	var lots []lot
 	for key, p := range m.board.players {
 		switch c := m.board.claims[key]; {
-		case p.wrong != nil:
+		case p.wrong != nil || m.isForeign(c):
 		case m.lists(p):
 			if !c.Configured {
 				take(key, true)
@@ -268,6 +276,9 @@ func (m *Member) changes(brokers []string) map[string]claim {
 			}
 		case slices.Contains(brokers, c.Broker):
 			lots = append(lots, lot{key, len(p.names), c.Broker})
+			if c.Broker == self && c.version < frame.Version { // from before an upgrade
+				changes[key] = c
+			}
 		default:
 			lots = append(lots, lot{key, len(p.names), ""})
 		}
@@ -294,7 +305,7 @@ func (m *Member) read(changes map[string]claim) {
 	wanted := map[string]Share{}
 	for key, p := range m.board.players {
 		c := m.board.claims[key]
-		if _, changing := changes[key]; c.Broker == m.config.Broker && !c.Configured && p.wrong == nil && !changing {
+		if _, changing := changes[key]; c.Broker == m.config.Broker && c.version == frame.Version && !c.Configured && p.wrong == nil && !changing {
 			wanted[key] = Share{p.Player, c.Turn}
 		}
 	}

@@ -11,11 +11,7 @@ import (
 
 	"callboard/bridge/extensions/standby"
 	"callboard/bridge/link/frame"
-	"callboard/bridge/store"
 )
-
-// ErrUnknown reports a message of another release, which the receiver skips.
-var ErrUnknown = frame.ErrUnknown
 
 // codec numbers the messages. link/frame/DESIGN.md says how to change them.
 var codec = frame.NewCodec(frame.Types{
@@ -34,12 +30,7 @@ var codec = frame.NewCodec(frame.Types{
 
 // Append appends a message: its type's number, then its numbered fields.
 func Append(b []byte, message standby.Message) ([]byte, error) {
-	return AppendAs(b, message, store.SharedVersion)
-}
-
-// AppendAs is Append for a side that reads records of versions up to newest.
-func AppendAs(b []byte, message standby.Message, newest int) ([]byte, error) {
-	packed, err := pack(message, newest)
+	packed, err := pack(message)
 	if err == nil {
 		err = check(message)
 	}
@@ -52,8 +43,7 @@ func AppendAs(b []byte, message standby.Message, newest int) ([]byte, error) {
 	return b, nil
 }
 
-// Parse reads a message, skipping unknown fields. Its parts do not refer to b.
-// The error wraps ErrUnknown if the message has an unknown type.
+// Parse reads a message. Its parts do not refer to b.
 func Parse(b []byte) (standby.Message, error) {
 	packed, rest, err := codec.Next(b)
 	if len(rest) > 0 {

@@ -2,7 +2,7 @@ package format
 
 import (
 	"bytes"
-	"errors"
+	"fmt"
 	"reflect"
 	"slices"
 	"strings"
@@ -13,7 +13,9 @@ import (
 	"pgregory.net/rapid"
 
 	"callboard/bridge/extensions/standby"
+	"callboard/bridge/link/frame"
 	"callboard/bridge/overlay/api"
+	"callboard/bridge/store"
 	"callboard/internal/testing/wiretest"
 	"callboard/subscribe/protocol"
 )
@@ -43,9 +45,6 @@ func TestWireIsPinned(t *testing.T) {
 			t.Fatal(err)
 		}
 		current = append(current, want)
-		if got, err := Parse(wiretest.WithField(want)); err != nil || !cmp.Equal(g, got) {
-			t.Errorf("%T with one more field: %+v, %v", g, got, err)
-		}
 		got, err := Parse(want)
 		if err != nil {
 			t.Fatal(err)
@@ -62,13 +61,8 @@ func TestWireIsPinned(t *testing.T) {
 			t.Errorf("%T is read with a byte too much", g)
 		}
 	}
-	wiretest.Schema(t, codec.Schema())
-	wiretest.Golden(t, current, func(b []byte) error {
-		if _, err := Parse(b); !errors.Is(err, ErrUnknown) { // a retired message is skipped
-			return err
-		}
-		return nil
-	})
+	wiretest.Schema(t, frame.Version, append(codec.Schema(), fmt.Sprint("records of store format ", store.FormatVersion)))
+	wiretest.Golden(t, frame.Version, current)
 	isField := func(line string) bool { return strings.Contains(line, ".") }
 	if kinds := len(slices.DeleteFunc(codec.Schema(), isField)); len(golden) != kinds {
 		t.Errorf("%d messages; expected the %d that there are", len(golden), kinds)

@@ -29,16 +29,16 @@ type (
 )
 
 // pack returns the wire form of a message.
-func pack(message standby.Message, newest int) (any, error) {
+func pack(message standby.Message) (any, error) {
 	switch x := message.(type) {
 	case *standby.Batches:
-		all, err := packBatches(x.Batches, newest)
+		all, err := packBatches(x.Batches)
 		return &batches{x.Term, x.Before, all}, err
 	case *standby.Join:
-		all, err := packBatches(x.Batches, newest)
+		all, err := packBatches(x.Batches)
 		return &join{x.Term, x.Before, all}, err
 	case *standby.Snapshot:
-		records, err := packRecords(x.Records, newest)
+		records, err := packRecords(x.Records)
 		return &snapshot{x.Term, x.Last, x.Terms, records}, err
 	}
 	return message, nil
@@ -60,10 +60,10 @@ func unpack(packed any) (standby.Message, error) {
 	return packed.(standby.Message), nil
 }
 
-func packBatches(all []standby.Batch, newest int) ([]batch, error) {
+func packBatches(all []standby.Batch) ([]batch, error) {
 	packed := make([]batch, len(all))
 	for i, b := range all {
-		records, err := packRecords(b.Records, newest)
+		records, err := packRecords(b.Records)
 		if err != nil {
 			return nil, err
 		}
@@ -83,9 +83,9 @@ func unpackBatches(packed []batch) (all []standby.Batch, err error) {
 	return all, nil
 }
 
-func packRecords(all []api.Record, newest int) (b []byte, err error) {
+func packRecords(all []api.Record) (b []byte, err error) {
 	for _, r := range all {
-		if b, err = store.AppendRecordAs(b, r, newest); err != nil {
+		if b, err = store.AppendRecord(b, r); err != nil {
 			return nil, err
 		}
 	}

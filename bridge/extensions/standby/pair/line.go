@@ -13,6 +13,7 @@ import (
 
 	"callboard/bridge/extensions/standby"
 	"callboard/bridge/extensions/standby/format"
+	"callboard/bridge/link/frame"
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/store"
 )
@@ -28,10 +29,7 @@ type line struct {
 	sealing, checking *seals     // nil on the inner line
 	order             sync.Mutex // frames go in that of their seals
 
-	pieces        []api.Record // of a snapshot that is coming
-	version       uint64       // of the protocol, as negotiated
-	newestRecords int          // the version that the other side reads
-	skipped       sync.Once    // logs the first unknown message
+	pieces []api.Record // of a snapshot that is coming
 }
 
 // Times of connections, in T, and at least.
@@ -46,7 +44,7 @@ func (p *Pair) patience() time.Duration { return max(silentFor*p.cfg.Heartbeat, 
 // greet says hello, hears the other side's, and makes a line of a connection.
 func (p *Pair) greet(conn net.Conn, r *bufio.Reader, which standby.Line) (*line, error) {
 	_ = conn.SetDeadline(time.Now().Add(p.patience())) // a closed connection says so when read from
-	own := &hello{Protocol: protocol, Version: spoken.Newest, Oldest: spoken.Oldest, ID: string(p.cfg.ID), Side: p.cfg.Side.String(), Records: ownRecords, Holds: true}
+	own := &hello{Protocol: protocol, Version: frame.Version, ID: string(p.cfg.ID), Side: p.cfg.Side.String()}
 	var err error
 	if own.Nonce, err = newNonce(); err != nil {
 		return nil, err
@@ -70,7 +68,7 @@ func (p *Pair) greet(conn net.Conn, r *bufio.Reader, which standby.Line) (*line,
 		}
 		return nil, fmt.Errorf("%w: %w", errMisfit, err)
 	}
-	l := &line{pair: p, which: which, conn: conn, r: r, version: h.agreed, newestRecords: h.Records.Newest}
+	l := &line{pair: p, which: which, conn: conn, r: r}
 	l.out.init(maxWaiting)
 	l.out.try = writeNow(conn)
 	l.out.begin()
@@ -222,10 +220,6 @@ func (l *line) read() error {
 			l.pieces = append(l.pieces, records...)
 		case kindMessage:
 			m, err := format.Parse(content)
-			if errors.Is(err, format.ErrUnknown) {
-				l.noteSkipped()
-				continue
-			}
 			if err != nil {
 				return err
 			}
@@ -241,19 +235,10 @@ func (l *line) read() error {
 			if p.cfg.OnHolds != nil {
 				p.cfg.OnHolds(content)
 			}
-		case 0, kindHello:
-			return fmt.Errorf("it sent a message of kind %d after the handshake", kind)
 		default:
-			l.noteSkipped()
+			return fmt.Errorf("it sent a message of kind %d after the handshake", kind)
 		}
 	}
-}
-
-// noteSkipped logs, once per connection, that the other side sent an unknown message.
-func (l *line) noteSkipped() {
-	l.skipped.Do(func() {
-		l.pair.log.Info("skipping unknown messages from a side of another release", "line", name(l.which), "version", l.version)
-	})
 }
 
 // fromOther hands the rules a message of the other side.
@@ -286,7 +271,7 @@ func (p *Pair) toOther(o *standby.ToOther) {
 		p.copy(l, s.Term)
 		return
 	}
-	l.send(kindMessage, encodedAs(o.Message, l.newestRecords))
+	l.send(kindMessage, encoded(o.Message))
 }
 
 // copying is a snapshot that is on its way.
@@ -328,7 +313,7 @@ func (p *Pair) sendSnapshot(l *line, term standby.Term) error {
 	if err != nil {
 		return err
 	}
-	for piece, err := range s.Pieces(l.newestRecords) {
+	for piece, err := range s.Pieces(store.FormatVersion) {
 		if err != nil {
 			return err
 		}

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"callboard/bridge/extensions/standby"
+	"callboard/bridge/link/frame"
 	"callboard/bridge/store"
 	"callboard/internal/testing/memnet"
 	"callboard/internal/testing/systemtest"
@@ -43,14 +44,12 @@ func TestSeals(t *testing.T) {
 
 // TestHello: who is not the other side of this pair is refused.
 func TestHello(t *testing.T) {
-	own := &hello{Protocol: protocol, Version: spoken.Newest, ID: "p", Side: "A", Records: ownRecords, Nonce: make([]byte, 16), Holds: true}
+	own := &hello{Protocol: protocol, Version: frame.Version, ID: "p", Side: "A", Nonce: make([]byte, 16)}
 	for name, change := range map[string]func(h *hello){
-		"":               func(h *hello) { h.Records.Newest++ }, // a later program
-		"it has stored":  func(h *hello) { h.Records.Writes = h.Records.Newest + 1 },
-		"it reads":       func(h *hello) { h.Records.Oldest = h.Records.Writes + 1 },
-		"speaks":         func(h *hello) { h.Version++ },
+		"":               func(*hello) {},
+		frame.Remedy:     func(h *hello) { h.Version++ },
+		"versions 5 and": func(h *hello) { h.Version = 5 },
 		"of broker":      func(h *hello) { h.ID = "q" },
-		"0.8 or later":   func(h *hello) { h.Holds = false },
 		"both sides":     func(h *hello) { h.Side = "A" },
 		"nonce":          func(h *hello) { h.Nonce = nil },
 		"a key of 3 byt": func(h *hello) { h.Key = []byte{1, 2, 3} },

@@ -2,7 +2,6 @@ package pair
 
 import (
 	"context"
-	"errors"
 	"runtime"
 	"slices"
 	"sync"
@@ -175,9 +174,6 @@ func (p *Pair) ask(ctx context.Context, m Messages) error {
 			return err
 		}
 		answer, err := format.Parse(b)
-		if errors.Is(err, format.ErrUnknown) {
-			continue
-		}
 		if err != nil {
 			return err
 		}

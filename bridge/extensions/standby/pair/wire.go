@@ -14,7 +14,6 @@ import (
 	"callboard/bridge/extensions/standby"
 	"callboard/bridge/extensions/standby/format"
 	"callboard/bridge/link/frame"
-	"callboard/bridge/store"
 )
 
 // Kinds of what is written on a line: the length of the content (4 bytes,
@@ -37,38 +36,15 @@ const (
 
 const protocol = "callboard.pair"
 
-// spoken is the range of protocol versions of this release. link/frame/DESIGN.md says when it changes.
-// Version 5 has the messages of version 4. It only identifies the releases after 0.8.
-var spoken = frame.Versions{Oldest: 4, Newest: 5}
-
 // hello is the first that each side says on a connection.
 type hello struct {
-	Protocol string   `json:"protocol"`
-	Version  uint64   `json:"version"` // the newest that the sender speaks
-	Oldest   uint64   `json:"oldest"`  // the oldest that it speaks
-	ID       string   `json:"id"`
-	Side     string   `json:"side"`
-	Records  versions `json:"records"`
-	Nonce    []byte   `json:"nonce"`
-	Key      []byte   `json:"key,omitempty"`   // of the pair, on the inner line
-	Outer    string   `json:"outer,omitempty"` // where the sender reaches the other side on the outer line
-	Holds    bool     `json:"holds,omitempty"` // the sender enforces the stored holds of robots; required
-
-	agreed uint64 // the negotiated version, set by check
-}
-
-// versions are those of records that a side reads and writes (P4).
-type versions struct {
-	Oldest int `json:"oldest"` // that it reads
-	Newest int `json:"newest"` // that it reads
-	Writes int `json:"writes"` // the lowest in which it can send what it has stored
-}
-
-// ownRecords are this program's. It sends the newest version that the other side reads.
-var ownRecords = versions{Oldest: store.OldestVersion, Newest: store.FormatVersion, Writes: store.SharedVersion}
-
-func (v versions) reads(other versions) bool {
-	return v.Oldest <= other.Writes && other.Writes <= v.Newest
+	Protocol string `json:"protocol"`
+	Version  uint64 `json:"version"` // frame.Version
+	ID       string `json:"id"`
+	Side     string `json:"side"`
+	Nonce    []byte `json:"nonce"`
+	Key      []byte `json:"key,omitempty"`   // of the pair, on the inner line
+	Outer    string `json:"outer,omitempty"` // where the sender reaches the other side on the outer line
 }
 
 // errMisfit is the cause of a refusal that only an operator can end.
@@ -80,12 +56,9 @@ func newNonce() ([]byte, error) {
 	return b, err
 }
 
-func (h *hello) speaks() frame.Versions { return frame.Versions{Oldest: h.Oldest, Newest: h.Version} }
-
-// check validates the other side's hello and negotiates the version.
-func (h *hello) check(own *hello) (err error) {
-	h.agreed, err = own.speaks().Negotiate(h.speaks())
-	switch {
+// check validates the other side's hello.
+func (h *hello) check(own *hello) error {
+	switch err := frame.CheckVersion(h.Version); {
 	case h.Protocol != protocol:
 		return fmt.Errorf("it speaks %.64q; expected %q", h.Protocol, protocol)
 	case err != nil:
@@ -94,12 +67,6 @@ func (h *hello) check(own *hello) (err error) {
 		return fmt.Errorf("it is a side of broker %.256q; expected %q", h.ID, own.ID)
 	case h.Side == own.Side:
 		return fmt.Errorf("both sides are %s; expected standby.side = \"A\" at one and \"B\" at the other", h.Side)
-	case !own.Records.reads(h.Records):
-		return fmt.Errorf("it has stored records of version %d, and this side reads %d to %d; expected the older program to be updated", h.Records.Writes, own.Records.Oldest, own.Records.Newest)
-	case !h.Records.reads(own.Records):
-		return fmt.Errorf("it reads records of versions %d to %d, and this side has stored %d; expected the older program to be updated", h.Records.Oldest, h.Records.Newest, own.Records.Writes)
-	case !h.Holds:
-		return errors.New("it runs a release that does not enforce holds; upgrade that side to 0.8 or later (see docs/6-brokers/upgrading.md)")
 	case len(h.Nonce) < 16 || len(h.Nonce) > 64:
 		return errors.New("its hello has no nonce")
 	case h.Key != nil && len(h.Key) != keySize:
@@ -155,11 +122,8 @@ func (h *hello) frame() []byte {
 }
 
 // encoded returns a message of the rules as it is written; nil if it cannot be.
-func encoded(m standby.Message) []byte { return encodedAs(m, store.SharedVersion) }
-
-// encodedAs is encoded for a side that reads records of versions up to newestRecords.
-func encodedAs(m standby.Message, newestRecords int) []byte {
-	b, err := format.AppendAs(nil, m, newestRecords)
+func encoded(m standby.Message) []byte {
+	b, err := format.Append(nil, m)
 	if err != nil {
 		return nil // a record without a format, which the store has told of
 	}

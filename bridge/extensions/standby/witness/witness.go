@@ -87,9 +87,6 @@ func (v *Votes) serve(pair api.BrokerID, side string, takeOverAfter time.Duratio
 			return err
 		}
 		asked, err := format.Parse(b)
-		if errors.Is(err, format.ErrUnknown) {
-			continue
-		}
 		if err != nil {
 			return err
 		}
