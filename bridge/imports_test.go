@@ -40,7 +40,7 @@ var clientUsers = []string{"bridge/extensions/nats/relay", "bridge/extensions/ta
 var libraryImports = []string{"subscribe/protocol", "internal/cborhead", "internal/deadline", "internal/decimal", "internal/problem"}
 
 // extensionImports counts the imports of bridge/extensions by the rest of bridge. It may only fall.
-const extensionImports = 13
+const extensionImports = 11
 
 // pure rooms know no clock, socket, goroutine or file: values in, values out.
 var pure = []string{"cmd/callboard/internal/scenarios/setup", "internal/problem", "internal/charset", "internal/lexer", "bridge/link/adhoc", "bridge/extensions/clip", "internal/smallmap", "bridge/robots/backlog", "bridge/robots/blind", "bridge/robots/explain", "bridge/robots/fairness", "bridge/robots/layout", "bridge/drive/motion", "bridge/link/sendqueue", "bridge/link/multicast", "bridge/overlay", "bridge/extensions/standby", "bridge/robots/why", "subscribe", "sim", "player", "player/xdr", "subscribe/input", "player/iface", "bridge/extensions/ros/messages",

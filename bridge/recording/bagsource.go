@@ -6,103 +6,40 @@ import (
 	"slices"
 	"time"
 
-	"callboard/bridge/extensions/ros/rosbag"
-	"callboard/bridge/extensions/ros/toplayer"
 	"callboard/internal/problem"
 	"callboard/player"
-	"callboard/player/iface"
 )
 
-// bagSource returns the records of a ROS bag. It does not reuse payloads.
+// bagSource makes records of the readings of a ROS bag.
 type bagSource struct {
 	tracker
-	bag       *bag
-	in        *rosbag.Reader
-	topics    map[*rosbag.Topic]*toplayer.Topic
-	converter *toplayer.Converter
-	readings  []toplayer.Reading // that the latest message released
-	given     int                // of readings
-	ending    error              // follows the readings
-	offset    int64              // estimated, in the bag's files
-	decoded   int64              // bytes of messages
-	out       Record
-	choose    func(player.Interface) Choice // of blocks
-
-	guesses []*problem.Problem // warnings that precede the first record
+	in      BagReadings
+	waiting *BagReading // for the records that introduce its device; nil: none
+	out     Record
+	choose  func(player.Interface) Choice // of blocks
 }
 
-// newBagSource reports only the guesses about interfaces that reads accepts. With nil, it reports all.
-func newBagSource(b *bag, o Options, reads func(player.Interface) bool) (*bagSource, error) {
-	v, err := b.view(o.SkipFrames)
+func newBagSource(b BagReader, o Options, reads func(player.Interface) bool) (*bagSource, error) {
+	in, err := b.Readings(o, reads)
 	if err != nil {
 		return nil, err
 	}
-	clock := b.findClock(v)
-	guesses := v.layout.Warnings
-	if reads != nil {
-		guesses = v.layout.WarningsFor(reads, !o.SkipFrames)
-	}
-	s := &bagSource{guesses: b.warnings(guesses), tracker: newTracker(), bag: b, converter: v.layout.NewConverter(o.Want)}
-	s.track(s.converter.Devices())
-	followed := s.followTopics(v, o)
-	if s.in, err = b.acquire(); err != nil {
-		return nil, err
-	}
-	wantsPower := func(d *player.Device) bool {
-		return d.Interf == player.InterfacePower && o.Want(d, iface.DataPowerState)
-	}
-	if slices.ContainsFunc(s.converter.Devices(), wantsPower) {
-		s.guesses = append(s.guesses, b.findScales(v, s.in)...)
-	}
-	s.topics = v.choose(s.in, func(t *toplayer.Topic) bool { return v.layout.Converts(t) || followed[t] || t == clock })
-	return s, nil
-}
-
-func (s *bagSource) track(devices []*player.Device) {
-	for _, d := range devices {
+	s := &bagSource{tracker: newTracker(), in: in}
+	for _, d := range in.Devices() {
 		r := s.robotNamed(d.Robot)
 		r.world = d.World
 		s.put(place{addr: d.Addr}, &tracked{robot: r, device: d})
 	}
+	return s, nil
 }
 
-// followTopics adds the topic devices that the options choose, and returns the topics to read for them.
-func (s *bagSource) followTopics(v *bagView, o Options) map[*toplayer.Topic]bool {
-	if o.Topics == nil {
-		return nil
-	}
-	isUnwanted := func(d *player.Device) bool { return !o.Topics(d.Annotation.Topic) }
-	followed := map[*toplayer.Topic]bool{}
-	for _, listed := range s.bag.listed {
-		devices := slices.DeleteFunc(s.bag.topicDevices(v, listed, ownDevices), isUnwanted)
-		if len(devices) == 0 {
-			continue
-		}
-		if o.ForeignTopics {
-			devices = append(devices, slices.DeleteFunc(s.bag.topicDevices(v, listed, foreignDevices), isUnwanted)...)
-		}
-		messageType := s.bag.describe(listed, devices)
-		s.track(devices)
-		if t := v.topics[keyOf(listed)]; messageType != nil {
-			s.converter.Follow(t, messageType, devices)
-			followed[t] = true
-		}
-	}
-	return followed
-}
-
-func (s *bagSource) next() (*Record, error) {
-	if len(s.guesses) > 0 {
-		p := s.guesses[0]
-		s.guesses = s.guesses[1:]
-		return nil, p
-	}
-	for s.given == len(s.readings) {
-		if err := s.read(); err != nil {
+func (s *bagSource) next() (_ *Record, err error) {
+	if s.waiting == nil {
+		if s.waiting, err = s.in.Next(); err != nil {
 			return nil, err
 		}
 	}
-	r := &s.readings[s.given]
+	r := s.waiting
 	at := place{addr: r.Device.Addr}
 	switch d := s.devices[at]; {
 	case !d.robot.up:
@@ -113,51 +50,16 @@ func (s *bagSource) next() (*Record, error) {
 		d.device = r.Device
 		s.out = d.robot.about(Record{Kind: Known, Device: r.Device})
 	default:
-		s.given++
+		s.waiting = nil
 		h := player.Header{Addr: at.addr, Type: player.Data, Subtype: r.Subtype, Timestamp: r.Time}
 		s.out = d.robot.about(Record{Kind: Data, Device: r.Device, Header: h, Payload: r.Payload})
 	}
-	s.out.Logged, s.out.Offset = time.Unix(0, r.Received), s.offset
+	s.out.Logged = time.Unix(0, r.Received)
+	s.out.Offset, _ = s.in.Progress()
 	return &s.out, nil
 }
 
-// read converts the next message.
-func (s *bagSource) read() error {
-	if s.in == nil {
-		return io.EOF
-	}
-	if err := s.bag.ctx.Err(); err != nil {
-		return err
-	}
-	if err := s.ending; err != nil {
-		s.ending = nil
-		return err
-	}
-	m, err := s.in.Next()
-	if p, ok := errors.AsType[*problem.Problem](err); ok && !p.Ends {
-		return err
-	} else if err != nil {
-		s.readings, s.given, s.ending = s.converter.Flush(s.readings[:0]), 0, err
-		return nil
-	}
-	s.given, s.offset = 0, int64(s.in.Progress()*float64(s.bag.size))
-	s.decoded += int64(len(m.Data))
-	if s.readings, err = s.converter.Convert(s.readings[:0], s.topics[m.Topic], m.Time, m.Data); err != nil {
-		p := undecodable(s.in, m, err)
-		if errors.As(err, new(*toplayer.MisfitError)) {
-			s.bag.misfit.CompareAndSwap(nil, p)
-		}
-		return p
-	}
-	return nil
-}
-
-func (s *bagSource) close() {
-	if s.in != nil {
-		s.bag.release(s.in)
-		s.in = nil
-	}
-}
+func (s *bagSource) close() { s.in.Close() }
 
 // bagBlock holds records that are already decoded, because tf makes each
 // message depend on the earlier ones.
@@ -166,9 +68,9 @@ type bagBlock struct {
 	size    int      // bytes of messages
 }
 
-// blockSource reads all sensor topics whatever is chosen, so that reading times do not
+// newBagBlockSource reads all sensor topics whatever is chosen, so that reading times do not
 // depend on the query.
-func (b *bag) blockSource(o BlockOptions) (*bagSource, error) {
+func newBagBlockSource(b BagReader, o BlockOptions) (*bagSource, error) {
 	choices := &choiceCache{ask: o.Choose}
 	reads := func(i player.Interface) bool { return choices.choose(i) == Whole }
 	want := func(d *player.Device, _ uint8) bool { return reads(d.Interf) }
@@ -200,7 +102,10 @@ func (c *choiceCache) choose(interf player.Interface) Choice {
 
 func (s *bagSource) fill(k *Block) error {
 	k.choose = s.choose
-	return k.fillRecords(s, func() int64 { return s.decoded })
+	return k.fillRecords(s, func() int64 {
+		_, decoded := s.in.Progress()
+		return decoded
+	})
 }
 
 // fillRecords fills a block from a source that has produced size() bytes so far.

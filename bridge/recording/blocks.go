@@ -81,7 +81,7 @@ func (f *File) Blocks(o BlockOptions) (*Blocks, error) {
 	if f.format == Bag {
 		bagOptions := o
 		bagOptions.Choose = b.choose
-		b.bag, err = f.bag.blockSource(bagOptions)
+		b.bag, err = newBagBlockSource(f.bag, bagOptions)
 		return b, err
 	}
 	if f.format == CARMEN {
@@ -112,7 +112,8 @@ func (f *File) Blocks(o BlockOptions) (*Blocks, error) {
 func (b *Blocks) Next(k *Block) error {
 	if b.bag != nil {
 		err := b.bag.fill(k)
-		b.at.Store(b.bag.offset)
+		offset, _ := b.bag.in.Progress()
+		b.at.Store(offset)
 		return err
 	}
 	if b.carmen != nil {

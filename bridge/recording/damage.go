@@ -5,7 +5,6 @@ import (
 	"errors"
 	"io"
 
-	"callboard/bridge/extensions/ros/rosbag"
 	"callboard/internal/problem"
 	"callboard/player"
 )
@@ -23,7 +22,7 @@ type Damage struct {
 // The damage of one trial is that of its whole file.
 func (f *File) Damage(topics func(*player.Topic) bool) (Damage, error) {
 	if f.format == Bag {
-		return f.bag.damage(topics)
+		return f.bag.Damage(topics)
 	}
 	damage, err := f.Whole().damageWithin()
 	if missing := f.MissingPart(); missing != nil {
@@ -115,66 +114,31 @@ func (f *File) zeroedAtEdge() bool {
 }
 
 func (s *mcapSource) damage() (Damage, error) {
-	var tally timeTally
+	var tally TimeTally
 	var cut *problem.Problem // is reported before the messages that are salvaged from the last chunk
-	err := eachMessage(s, func(rec *Record) { tally.addReadable(rec.Logged.UnixNano()) }, func(p *problem.Problem) {
+	err := eachMessage(s, func(rec *Record) { tally.AddReadable(rec.Logged.UnixNano()) }, func(p *problem.Problem) {
 		if p.Ends {
 			cut = p
 		} else {
-			tally.addGap(p)
+			tally.AddGap(p)
 		}
 	})
 	if err != nil {
 		return Damage{}, err
 	}
 	if cut != nil {
-		tally.addGap(cut)
+		tally.AddGap(cut)
 	}
 	summary, err := s.file.summary()
 	if summary != nil {
 		statistics := summary.Statistics
-		tally.stated = rosbag.Span{Start: int64(statistics.StartTime), End: int64(statistics.EndTime)}
+		tally.StatedStart = int64(statistics.StartTime)
+		tally.StatedEnd = int64(statistics.EndTime)
 		for id, c := range s.channels {
 			if c.kind == kindMessage {
-				tally.statedCount += int64(statistics.ChannelMessages[id])
+				tally.StatedCount += int64(statistics.ChannelMessages[id])
 			}
 		}
 	}
-	return tally.damage(), err
-}
-
-// damage tallies the bag's messages, not its readings, which wait for transforms and so are out
-// of order with the problems.
-func (b *bag) damage(topics func(*player.Topic) bool) (Damage, error) {
-	s, err := newBagSource(b, Options{Want: func(*player.Device, uint8) bool { return true }, Topics: topics}, nil)
-	if err != nil {
-		return Damage{}, err
-	}
-	defer s.close()
-	tally := timeTally{stated: s.in.StatedSpan()}
-	for topic := range s.topics {
-		tally.statedCount += topic.Count
-	}
-	for b.ctx.Err() == nil {
-		m, err := s.in.Next()
-		p, isProblem := errors.AsType[*problem.Problem](err)
-		switch {
-		case isProblem:
-			if IsDamage(p) {
-				tally.addGap(p)
-			}
-		case err == io.EOF:
-			return tally.damage(), nil
-		case err != nil:
-			return Damage{}, err
-		default:
-			s.readings, err = s.converter.Convert(s.readings[:0], s.topics[m.Topic], m.Time, m.Data)
-			if err == nil {
-				tally.addReadable(m.Time)
-			} else if tally.firstProblem == nil { // statedCount includes the message
-				tally.firstProblem = undecodable(s.in, m, err)
-			}
-		}
-	}
-	return Damage{}, b.ctx.Err()
+	return tally.Damage(), err
 }

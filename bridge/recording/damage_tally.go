@@ -3,58 +3,61 @@ package recording
 import (
 	"cmp"
 
-	"callboard/bridge/extensions/ros/rosbag"
 	"callboard/internal/problem"
 )
 
-// timeTally measures the damage of a binary recording, in which one problem can stand for any
+// TimeTally measures the damage of a binary recording, in which one problem can stand for any
 // number of messages. Times are arrival times in nanoseconds.
-type timeTally struct {
-	stated      rosbag.Span
-	statedCount int64 // of messages; 0 if unknown
+type TimeTally struct {
+	StatedStart, StatedEnd int64            // as the index states them; 0 if unknown
+	StatedCount            int64            // of messages; 0 if unknown
+	FirstProblem           *problem.Problem // nil: the recording is intact
 
-	firstProblem *problem.Problem
-	readable     int64
-	seen         rosbag.Span
-	startsInGap  bool
-	inGap        bool  // there is damage after the latest readable message
-	gaps         int64 // between readable messages
-	gapTime      int64
+	readable    int64
+	seenStart   int64
+	seenEnd     int64
+	startsInGap bool
+	inGap       bool  // there is damage after the latest readable message
+	gaps        int64 // between readable messages
+	gapTime     int64
 }
 
-func (t *timeTally) addGap(p *problem.Problem) {
-	t.firstProblem = cmp.Or(t.firstProblem, p)
+// AddGap notes damage after the latest readable message.
+func (t *TimeTally) AddGap(p *problem.Problem) {
+	t.FirstProblem = cmp.Or(t.FirstProblem, p)
 	t.inGap = true
 }
 
-func (t *timeTally) addReadable(arrival int64) {
+// AddReadable notes a readable message.
+func (t *TimeTally) AddReadable(arrival int64) {
 	switch {
 	case t.readable == 0:
-		t.seen.Start = arrival
+		t.seenStart = arrival
 		t.startsInGap = t.inGap
 	case t.inGap:
 		t.gaps++
-		t.gapTime += max(arrival-t.seen.End, 0)
+		t.gapTime += max(arrival-t.seenEnd, 0)
 	}
 	t.inGap = false
 	t.readable++
-	t.seen.End = max(t.seen.End, arrival)
+	t.seenEnd = max(t.seenEnd, arrival)
 }
 
-func (t *timeTally) damage() Damage {
-	seen := t.seen.End - t.seen.Start
-	d := Damage{First: t.firstProblem, Seconds: float64(seen) / 1e9}
+// Damage returns the result.
+func (t *TimeTally) Damage() Damage {
+	seen := t.seenEnd - t.seenStart
+	d := Damage{First: t.FirstProblem, Seconds: float64(seen) / 1e9}
 	if d.First == nil {
 		return d
 	}
 	var edges int64
 	// A stated span that ends before a readable message is out of date.
-	if t.stated.Known() && t.stated.End >= t.seen.End {
+	if isStated := t.StatedStart >= 0 && t.StatedEnd > t.StatedStart; isStated && t.StatedEnd >= t.seenEnd {
 		if t.startsInGap {
-			edges += max(t.seen.Start-t.stated.Start, 0)
+			edges += max(t.seenStart-t.StatedStart, 0)
 		}
 		if t.inGap {
-			edges += t.stated.End - t.seen.End
+			edges += t.StatedEnd - t.seenEnd
 		}
 	} else {
 		d.Unknown = t.startsInGap || t.inGap
@@ -67,7 +70,7 @@ func (t *timeTally) damage() Damage {
 		d.Missing = float64(edges+inside) / duration
 	}
 	// One topic can lack messages while the others leave no gap in time.
-	if total := max(t.statedCount, t.readable+t.gaps); total > 0 {
+	if total := max(t.StatedCount, t.readable+t.gaps); total > 0 {
 		d.Missing = max(d.Missing, float64(total-t.readable)/float64(total))
 	}
 	return d

@@ -14,8 +14,8 @@ import (
 	"strings"
 	"sync"
 
-	"callboard/bridge/extensions/ros/rosbag"
 	"callboard/bridge/recording/carmen"
+	"callboard/internal/bagfile"
 	"callboard/internal/charset"
 	"callboard/internal/filekind"
 	"callboard/internal/mcap"
@@ -81,9 +81,9 @@ func (f *File) detect() error {
 func (f *File) notBag(head []byte) error {
 	var cause string
 	switch ending := strings.ToLower(filepath.Ext(f.name)); {
-	case f.zipped && rosbag.Detect(head):
+	case f.zipped && bagfile.Detect(head):
 		cause = fmt.Sprintf("the ROS bag is compressed with %s; decompress it first", f.compression)
-	case ending != ".bag" && ending != ".db3", rosbag.Detect(head):
+	case ending != ".bag" && ending != ".db3", bagfile.Detect(head):
 		return nil
 	case len(head) == 0:
 		cause = "the file is empty, expected a ROS bag; the recording or the copy may have failed"
@@ -144,7 +144,7 @@ func isZstdOfOtherFile(name string, head []byte, file io.Reader) bool {
 	if len(content) == 0 && err != nil { // only the name can decide which reader explains the damage
 		return strings.EqualFold(filepath.Ext(TrimCompression(name)), ".log")
 	}
-	if rosbag.Detect(content) {
+	if bagfile.Detect(content) {
 		return false
 	}
 	// A bag in MCAP need not declare a ROS profile, so only the header of Callboard's own files rules one out.

@@ -20,7 +20,7 @@ type restarts struct {
 	devices    map[place]deviceEpoch
 	downs      map[string]int // counts the ends of sessions, by robot
 	minStep    float64        // s that a clock must run back to start again
-	clockTopic string         // the only topic that can show a restart; see File.clockTopic
+	clockTopic string         // the only topic that can show a restart; see BagReader.ClockTopic
 }
 
 // worldEpoch is the latest epoch of a world.
@@ -60,7 +60,9 @@ type deviceEpoch struct {
 
 func newRestarts(f *File) restarts {
 	r := restarts{worlds: map[string]worldEpoch{}, devices: map[place]deviceEpoch{}, downs: map[string]int{}}
-	r.clockTopic = f.clockTopic()
+	if f.bag != nil {
+		r.clockTopic = f.bag.ClockTopic()
+	}
 	if f.format == Bag || f.format == CARMEN { // their messages can be out of order, even among the first
 		r.minStep = maxStraggling
 	}

@@ -25,6 +25,7 @@ import (
 
 	"callboard/bridge/recording/carmen"
 	"callboard/internal/filekind"
+	"callboard/internal/problem"
 	"callboard/internal/safefile"
 	"callboard/player"
 )
@@ -54,7 +55,7 @@ type File struct {
 	format Format
 	close  func() error
 
-	bag *bag // only for Bag
+	bag BagReader // only for Bag
 
 	seal     func() sealState // only for Log
 	rotation *rotation        // nil until JoinParts
@@ -69,15 +70,14 @@ type File struct {
 var mcapMagic = []byte("\x89MCAP0\r\n")
 
 // Open opens a file by its path. What it is is told by its bytes, not by its
-// name.
-func Open(name string) (*File, error) { return OpenWithTempDir(name, "") }
+// name. Open refuses a ROS bag: open a user's file with the extension bags.
+func Open(name string) (*File, error) {
+	return OpenWithBags(name, func(int64) (BagReader, error) {
+		return nil, &problem.Problem{Place: problem.Place{File: name}, Message: "this is a ROS bag, expected a log or a recording of Callboard"}
+	})
+}
 
-// OpenWithTempDir is Open with a folder for temporary files; "" is os.TempDir. Only a
-// compressed or damaged ROS bag needs them, but they can be as large as the bag's content.
-func OpenWithTempDir(name, tempDir string) (*File, error) {
-	if size := bagSize(name); size > 0 {
-		return openBag(name, size, tempDir)
-	}
+func openFile(name string) (*File, error) {
 	in, err := safefile.Open(name)
 	if err != nil {
 		return nil, fmt.Errorf("run: %w", err)
@@ -118,7 +118,7 @@ func New(c Config) (*File, error) {
 func (f *File) Until(ctx context.Context) {
 	f.r = &until{ctx, f.r}
 	if f.bag != nil {
-		f.bag.ctx = ctx
+		f.bag.Until(ctx)
 	}
 }
 

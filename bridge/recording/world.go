@@ -138,7 +138,7 @@ func WorldName(log string) string {
 // World returns the world that was recorded with the run, nil if none was.
 func (f *File) World() (*World, error) {
 	if f.format == Bag {
-		return f.bag.plan()
+		return f.bag.World()
 	}
 	if f.format == MCAP {
 		return f.attachedWorld()

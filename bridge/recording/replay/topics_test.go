@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"callboard/bridge/extensions/ros/bags"
 	"callboard/bridge/extensions/ros/rosbag/bagtest"
-	"callboard/bridge/recording"
 	"callboard/bridge/recording/replay"
 	"callboard/player"
 )
@@ -19,7 +19,7 @@ import (
 func startBag(t *testing.T) *rig { return startBagFrom(t, replay.Point{}) }
 
 func startBagFrom(t *testing.T, from replay.Point) *rig {
-	f, err := recording.Open("../../../testdata/bags/topics.mcap")
+	f, err := bags.Open("../../../testdata/bags/topics.mcap")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -92,7 +92,7 @@ func TestTooManyTopicsToShare(t *testing.T) {
 	if err := os.WriteFile(name, bagtest.ROS1(messages...), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	f, err := recording.Open(name)
+	f, err := bags.Open(name)
 	if err != nil {
 		t.Fatal(err)
 	}

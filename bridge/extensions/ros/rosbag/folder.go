@@ -1,7 +1,6 @@
 package rosbag
 
 import (
-	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -14,22 +13,9 @@ import (
 
 	"go.yaml.in/yaml/v4"
 
-	"callboard/internal/charset"
+	"callboard/internal/bagfile"
 	"callboard/internal/safefile"
 )
-
-const maxMetadata = 16 << 20 // bytes of metadata.yaml
-
-// Resolve returns the folder of a bag's metadata.yaml, and any other path unchanged.
-func Resolve(name string) string {
-	if filepath.Base(name) == "metadata.yaml" {
-		text, _ := safefile.Read(name, maxMetadata) // the caller reports a file that it cannot open
-		if bytes.Contains(charset.Convert(text), []byte("rosbag2_bagfile_information")) {
-			return filepath.Dir(name)
-		}
-	}
-	return name
-}
 
 // loadFolder adds the files of a bag folder. It fails only if none is readable.
 func (r *Reader) loadFolder() error {
@@ -61,7 +47,7 @@ func (r *Reader) loadFolder() error {
 // listedFiles returns the files that metadata.yaml names, if it exists.
 func listedFiles(dir string) ([]string, error) {
 	name := filepath.Join(dir, "metadata.yaml")
-	text, err := safefile.Read(name, maxMetadata)
+	text, err := safefile.Read(name, bagfile.MaxMetadata)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	} else if err != nil {

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"callboard/bridge/extensions/ros/rosbag/bagtest"
+	"callboard/internal/bagfile"
 	"callboard/internal/mcap"
 )
 
@@ -17,7 +18,7 @@ func inTopicOrder(all messages) messages {
 
 // withoutIndex returns a bag that has lost its index, but no message.
 func withoutIndex(data []byte) []byte {
-	if begins(data, sqliteMagic) { // it claims another page
+	if begins(data, bagfile.SQLiteMagic) { // it claims another page
 		data = bytes.Clone(data)
 		be.PutUint32(data[28:], be.Uint32(data[28:])+1)
 		return data

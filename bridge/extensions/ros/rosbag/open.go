@@ -5,28 +5,13 @@ import (
 	"fmt"
 	"os"
 
+	"callboard/internal/bagfile"
 	"callboard/internal/filekind"
 	"callboard/internal/mcap"
 	"callboard/internal/safefile"
 )
 
-const (
-	ros1Prefix  = "#ROSBAG V"
-	sqliteMagic = "SQLite format 3\x00"
-
-	headSize = 100 // the header of an SQLite database
-)
-
-// Detect reports whether a file that begins with head, at least 32 bytes, may be
-// a bag. An MCAP file counts only if it declares a ROS profile, although Open
-// reads any.
-func Detect(head []byte) bool {
-	if at := len(mcap.Magic) + 9; begins(head, mcap.Magic) && len(head) > at {
-		profile, _, _ := cutBlock(head[at:])
-		return string(profile) == "ros1" || string(profile) == "ros2"
-	}
-	return begins(head, ros1Prefix) || begins(head, sqliteMagic) || isZstd(head)
-}
+const headSize = 100 // the header of an SQLite database
 
 func isZstd(head []byte) bool { return filekind.CompressionOf(head) == filekind.Zstd }
 
@@ -58,13 +43,13 @@ func (r *Reader) loadFile(s source) error {
 	}
 	var p part
 	switch {
-	case begins(head, ros1Prefix):
+	case begins(head, bagfile.ROS1Prefix):
 		r.format = "ROS 1 bag"
 		p, err = loadROS1(s, r.topics)
 	case begins(head, mcap.Magic):
 		r.format = "ROS bag (MCAP)"
 		p, err = loadMCAP(s, r.topics)
-	case begins(head, sqliteMagic):
+	case begins(head, bagfile.SQLiteMagic):
 		r.format = "ROS 2 bag (SQLite)"
 		p, err = loadSQLite(s, head, size, r.topics, &r.scratch)
 	case isZstd(head) && s.path == s.name:

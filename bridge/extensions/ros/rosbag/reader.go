@@ -16,6 +16,7 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
+	"callboard/internal/bagfile"
 	"callboard/internal/problem"
 )
 
@@ -114,7 +115,7 @@ type Reader struct {
 // Open opens a bag file or folder and counts its messages, which takes a pass
 // over each file that has no index. Temporary files go into tempDir; "" is os.TempDir.
 func Open(path, tempDir string) (*Reader, error) {
-	r := &Reader{path: Resolve(path), topics: catalog{}, scratch: scratch{parent: tempDir}}
+	r := &Reader{path: bagfile.Resolve(path), topics: catalog{}, scratch: scratch{parent: tempDir}}
 	if err := r.load(); err != nil {
 		r.Close()
 		return nil, err

@@ -19,6 +19,7 @@ import (
 	_ "modernc.org/sqlite"
 
 	"callboard/bridge/extensions/ros/rosbag/bagtest"
+	"callboard/internal/bagfile"
 	"callboard/internal/mcap"
 	"callboard/internal/problem"
 	"callboard/internal/testing/systemtest"
@@ -145,7 +146,7 @@ func TestContainers(t *testing.T) {
 	all[3].Data = []byte{}
 	for _, stored := range []messages{all, slices.Concat(only("/scan", all), only("/rear", all))} {
 		for name, data := range containers(t, stored) {
-			if !Detect(data[:32]) {
+			if !bagfile.Detect(data[:32]) {
 				t.Errorf("%s is not detected", name)
 			}
 			expect(t, write(t.TempDir(), name+" #%41", data), all)
@@ -155,7 +156,7 @@ func TestContainers(t *testing.T) {
 	for name, data := range containers(t, nil) {
 		expect(t, write(t.TempDir(), name, data), nil)
 	}
-	if Detect(bagtest.MCAP("json")) {
+	if bagfile.Detect(bagtest.MCAP("json")) {
 		t.Error("an MCAP file without a ROS profile is detected")
 	}
 }
@@ -216,7 +217,7 @@ func packPzstd(b []byte) (packed []byte) {
 func TestBagFromPzstd(t *testing.T) {
 	all := sample(12, 30)
 	packed := packPzstd(bagtest.MCAP("cdr", all...))
-	if !Detect(packed) {
+	if !bagfile.Detect(packed) {
 		t.Error("the file is not taken for a bag")
 	}
 	expect(t, write(t.TempDir(), "b.mcap.zst", packed), all)

@@ -7,6 +7,7 @@ import (
 
 	"go.yaml.in/yaml/v4"
 
+	"callboard/internal/bagfile"
 	"callboard/internal/safefile"
 )
 
@@ -96,7 +97,7 @@ func metadataSpan(dir string) Span {
 			} `yaml:"starting_time"`
 		} `yaml:"rosbag2_bagfile_information"`
 	}
-	text, err := safefile.Read(filepath.Join(dir, "metadata.yaml"), maxMetadata)
+	text, err := safefile.Read(filepath.Join(dir, "metadata.yaml"), bagfile.MaxMetadata)
 	if err != nil || yaml.Unmarshal(text, &metadata) != nil || metadata.Bag.Start.Nanoseconds == nil {
 		return Span{}
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
+	"callboard/internal/bagfile"
 	"callboard/internal/mcap"
 )
 
@@ -35,7 +36,7 @@ func (r *Reader) loadZstd(name string, f io.Reader, size int64) error {
 	in := bufio.NewReader(z)
 	if head, err := in.Peek(headSize); err != nil && err != io.EOF {
 		return explain(err)
-	} else if !Detect(head) && !begins(head, mcap.Magic) {
+	} else if !bagfile.Detect(head) && !begins(head, mcap.Magic) {
 		return notBag(name, head)
 	}
 	path, err := r.scratch.path()

@@ -9,6 +9,7 @@ import (
 	"os"
 	"slices"
 
+	"callboard/bridge/extensions/ros/bags"
 	"callboard/bridge/recording"
 	"callboard/cmd/callboard/internal/commands/cmdclient"
 	"callboard/cmd/callboard/internal/commands/cmdconfig"
@@ -149,7 +150,7 @@ func (o *checkOutput) print(f check.Finding) {
 	case o.json:
 		o.object(struct {
 			finding
-			*recording.Topic
+			*bags.Topic
 		}{note, f.Topic})
 	case f.Topic != nil, f.Detail:
 		fmt.Fprintln(o.env.Stdout, "  "+safetext.Line(f.Note))

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"callboard/bridge/config"
+	"callboard/bridge/extensions/ros/bags"
 	"callboard/bridge/recording"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/internal/rosdef"
@@ -50,10 +51,10 @@ func ReadBagSettings(env *cmdutil.Env, c *cli.Context) (s BagSettings, err error
 
 // Apply passes the settings to a file that was given as NAME=FILE, or without a name.
 func (s BagSettings) Apply(f *recording.File, name string) {
-	poses := map[string]recording.PoseSetting{}
-	renamed := map[string]recording.PoseSetting{}
+	poses := map[string]bags.PoseSetting{}
+	renamed := map[string]bags.PoseSetting{}
 	for robot, r := range s.robots {
-		setting := recording.PoseSetting{Topic: r.PoseTopic, Localized: r.PoseSource == player.SourceLocalize.String()}
+		setting := bags.PoseSetting{Topic: r.PoseTopic, Localized: r.PoseSource == player.SourceLocalize.String()}
 		recorded, hasPrefix := strings.CutPrefix(robot, name+"-")
 		switch {
 		case name != "" && robot == name:
@@ -65,5 +66,5 @@ func (s BagSettings) Apply(f *recording.File, name string) {
 		}
 	}
 	maps.Copy(poses, renamed)
-	f.SetBagSettings(recording.BagSettings{Poses: poses, Types: s.types})
+	bags.Configure(f, bags.Settings{Poses: poses, Types: s.types})
 }

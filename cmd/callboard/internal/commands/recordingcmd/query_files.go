@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"callboard/bridge/extensions/ros/bags"
 	"callboard/bridge/recording"
 	"callboard/bridge/recording/search"
 	"callboard/cmd/callboard/internal/commands/cmdconfig"
@@ -27,7 +28,7 @@ func (q *querier) open(ctx context.Context, args []string) ([]runs.Run, error) {
 		if name == "" && hasFile(byName[""], path) {
 			return nil, cmdutil.Usagef("%s is given twice: its readings would count twice; use NAME=FILE to load it as another robot", path)
 		}
-		f, err := recording.Open(path)
+		f, err := bags.Open(path)
 		if err != nil {
 			return nil, fileError(path, err)
 		}
@@ -41,7 +42,7 @@ func (q *querier) open(ctx context.Context, args []string) ([]runs.Run, error) {
 	}
 	if !q.perFile { // separate trials must not share their mounts
 		for _, files := range byName {
-			recording.Join(files...)
+			bags.Join(files...)
 		}
 	}
 	var sources []search.Source

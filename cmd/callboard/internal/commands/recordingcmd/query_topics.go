@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"callboard/bridge/extensions/ros/bags"
 	"callboard/bridge/recording"
 	"callboard/bridge/recording/search"
 	"callboard/cmd/callboard/internal/scenarios/check"
@@ -59,7 +60,7 @@ func (q *querier) devicesOf(ctx context.Context, f *recording.File, named func(*
 // results lack it. Rules count such messages as damage instead.
 func (q *querier) topicMisfit() error {
 	for _, f := range q.files {
-		if p := f.File.Misfit(); p != nil && !q.judges {
+		if p := bags.Misfit(f.File); p != nil && !q.judges {
 			return fmt.Errorf("the results lack the messages that do not fit their topic's definition, such as %v", p)
 		}
 	}

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"time"
 
+	"callboard/bridge/extensions/ros/bags"
 	"callboard/bridge/recording"
 	"callboard/bridge/recording/replay"
 	"callboard/cmd/callboard/internal/commands/cmdconfig"
@@ -144,22 +145,22 @@ func OpenReplay(ctx context.Context, env *cmdutil.Env, files []string, b playbac
 }
 
 // OpenRuns opens recorded runs and looks at what is in them.
-func OpenRuns(ctx context.Context, env *cmdutil.Env, args []string, bags cmdconfig.BagSettings, tempDir string) ([]replay.Source, error) {
+func OpenRuns(ctx context.Context, env *cmdutil.Env, args []string, settings cmdconfig.BagSettings, tempDir string) ([]replay.Source, error) {
 	var sources []replay.Source
 	byName := map[string][]*recording.File{}
 	for _, arg := range args {
 		name, path := namedFile(arg)
-		file, err := recording.OpenWithTempDir(path, tempDir)
+		file, err := bags.OpenWithTempDir(path, tempDir)
 		if err != nil {
 			return sources, fileError(path, err)
 		}
 		file.Until(ctx)
-		bags.Apply(file, name)
+		settings.Apply(file, name)
 		sources = append(sources, replay.Source{File: file, Name: name})
 		byName[name] = append(byName[name], file)
 	}
 	for _, files := range byName {
-		recording.Join(files...)
+		bags.Join(files...)
 		recording.JoinParts(files...)
 	}
 	sources = slices.DeleteFunc(sources, func(s replay.Source) bool {
@@ -178,7 +179,7 @@ func OpenRuns(ctx context.Context, env *cmdutil.Env, args []string, bags cmdconf
 			return sources, err
 		}
 		sources[i].Survey = survey
-		for _, guess := range file.Guesses() {
+		for _, guess := range bags.Guesses(file) {
 			env.Say(env.Stderr, "%v", guess)
 		}
 		for _, topic := range file.Objects() {

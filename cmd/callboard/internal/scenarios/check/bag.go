@@ -6,6 +6,7 @@ import (
 	"io"
 	"slices"
 
+	"callboard/bridge/extensions/ros/bags"
 	"callboard/bridge/recording"
 	"callboard/internal/phrase"
 	"callboard/internal/problem"
@@ -26,7 +27,7 @@ func (k *Checker) JoinBags(names []string) (closeAll func()) {
 			k.bags[name], files = f, append(files, f)
 		}
 	}
-	recording.Join(files...)
+	bags.Join(files...)
 	return func() {
 		for _, f := range files {
 			_ = f.Close()
@@ -35,7 +36,7 @@ func (k *Checker) JoinBags(names []string) (closeAll func()) {
 }
 
 func (k *Checker) openBag(name string) (*recording.File, error) {
-	f, err := recording.Open(name)
+	f, err := bags.Open(name)
 	if err == nil && k.PrepareBag != nil {
 		k.PrepareBag(f)
 	}
@@ -60,8 +61,8 @@ func (k *Checker) bag(name string) {
 		return
 	}
 	s, err := k.bagReadings(f)
-	topics, fromTF := f.Topics()
-	hasValues := func(t recording.Topic) bool { return t.Queryable && t.Messages > 0 }
+	topics, fromTF := bags.Topics(f)
+	hasValues := func(t bags.Topic) bool { return t.Queryable && t.Messages > 0 }
 	switch {
 	case err != nil:
 		k.fault(name, err)
@@ -112,7 +113,7 @@ func (k *Checker) bagReadings(f *recording.File) (*runSurvey, error) {
 	}
 }
 
-func (k *Checker) topic(file string, t recording.Topic) {
+func (k *Checker) topic(file string, t bags.Topic) {
 	use := map[string]string{
 		"readings": "mapped to " + t.Robot + " " + t.Device, "transforms": "mapped to mounts and pose",
 		"floor_plan": "mapped to the floor plan", "skipped": "skipped: " + t.Reason, "pose": "mapped to pose",

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 
+	"callboard/bridge/extensions/ros/bags"
 	"callboard/bridge/recording"
 	"callboard/internal/phrase"
 	"callboard/internal/problem"
@@ -19,7 +20,7 @@ func (k *Checker) byContent(name, ending string) bool {
 	case ".cfg", ".world", ".inc", ".toml":
 		return false
 	}
-	f, err := recording.Open(name)
+	f, err := bags.Open(name)
 	if p, ok := errors.AsType[*problem.Problem](err); ok {
 		k.report(*p)
 		return true

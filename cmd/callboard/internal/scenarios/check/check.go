@@ -11,6 +11,7 @@ import (
 	"sync"
 
 	"callboard/bridge/config"
+	"callboard/bridge/extensions/ros/bags"
 	"callboard/bridge/recording"
 	"callboard/cmd/callboard/internal/scenarios/bundled"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
@@ -25,9 +26,9 @@ type Finding struct {
 	Condition string           // the text that Problem refers to, if it is in a condition
 
 	File, Note string
-	Detail     bool             // the note continues the previous one
-	Topic      *recording.Topic // the ROS topic that the note describes, or nil
-	Field      *Field           // likewise, a field of one
+	Detail     bool        // the note continues the previous one
+	Topic      *bags.Topic // the ROS topic that the note describes, or nil
+	Field      *Field      // likewise, a field of one
 }
 
 // Checker checks inputs and counts their problems. Open and Report are required.

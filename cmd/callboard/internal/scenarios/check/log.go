@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 
+	"callboard/bridge/extensions/ros/bags"
 	"callboard/bridge/recording"
 	"callboard/internal/phrase"
 	"callboard/internal/problem"
@@ -24,7 +25,7 @@ func (k *Checker) log(name string) {
 	}
 	defer func() { _ = file.Close() }()
 	var text io.Reader = file
-	opened, err := recording.Open(name)
+	opened, err := bags.Open(name)
 	if err == nil { // otherwise the log reader reports the cause with its place
 		defer func() { _ = opened.Close() }()
 		if opened.Format() == recording.MCAP {

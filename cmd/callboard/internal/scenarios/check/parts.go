@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"callboard/bridge/extensions/ros/bags"
 	"callboard/bridge/recording"
 	"callboard/internal/phrase"
 	"callboard/internal/problem"
@@ -13,7 +14,7 @@ import (
 
 // skipsEmptyLastPart reports whether a file ends a rotated recording without a message of its own.
 func (k *Checker) skipsEmptyLastPart(name string) bool {
-	f, err := recording.Open(name)
+	f, err := bags.Open(name)
 	if err != nil {
 		return false // the check of its format reports the cause
 	}
@@ -57,7 +58,7 @@ func joinParts(names []string) *joinedParts {
 		if ending != ".log" && ending != ".mcap" || recording.IsBag(name) {
 			continue
 		}
-		if f, err := recording.Open(name); err == nil { // the check of its format reports an error
+		if f, err := bags.Open(name); err == nil { // the check of its format reports an error
 			defer func() { _ = f.Close() }()
 			files = append(files, f)
 		}
@@ -84,7 +85,7 @@ func (k *Checker) reportTrials(name string) {
 	}
 	var files []*recording.File
 	for part := name; part != ""; part = parts.previous[part] {
-		f, err := recording.Open(part)
+		f, err := bags.Open(part)
 		if err != nil {
 			return // the check of its format reports the cause
 		}

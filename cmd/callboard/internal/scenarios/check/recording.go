@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"callboard/bridge/extensions/ros/bags"
 	"callboard/bridge/recording"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/internal/phrase"
@@ -21,7 +22,7 @@ import (
 
 // recordedRun checks and summarizes the messages of a recording.
 func (k *Checker) recordedRun(name string) {
-	f, err := recording.Open(name)
+	f, err := bags.Open(name)
 	if err != nil {
 		k.fault(name, err)
 		return

@@ -9,7 +9,7 @@ import (
 	"sync"
 
 	"callboard/bridge/config"
-	"callboard/bridge/recording"
+	"callboard/bridge/extensions/ros/bags"
 	"callboard/cmd/callboard/internal/scenarios/bundled"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/internal/problem"
@@ -82,7 +82,7 @@ func (k *Checker) robots() (names []string) {
 			}
 		} else if info, err := os.Stat(name); err == nil && !info.IsDir() && !info.Mode().IsRegular() {
 			continue // a pipe can be read only once
-		} else if f, err := recording.Open(name); err == nil {
+		} else if f, err := bags.Open(name); err == nil {
 			if f.Recognized() {
 				devices, _ := f.Begins() // File reports the error
 				for _, d := range devices {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"callboard/bridge/extensions/ros/bags"
 	"callboard/bridge/recording"
 	"callboard/cmd/callboard/internal/scenarios/bundled"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
@@ -49,7 +50,7 @@ func withScenario(name string) *recording.File {
 	if recording.IsBag(name) {
 		return nil
 	}
-	f, err := recording.Open(name)
+	f, err := bags.Open(name)
 	if err != nil {
 		return nil
 	}

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"callboard/bridge/config"
+	"callboard/bridge/extensions/ros/bags"
 	"callboard/bridge/recording"
 	"callboard/cmd/callboard/internal/scenarios/bundled"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
@@ -101,7 +102,7 @@ func (k *Checker) openRecording(name string) *recording.File {
 	if !isRereadable(name) {
 		return nil
 	}
-	f, err := recording.Open(name)
+	f, err := bags.Open(name)
 	if err != nil {
 		return nil
 	}

@@ -1,4 +1,4 @@
-package recording
+package bags
 
 import (
 	"errors"
@@ -7,6 +7,7 @@ import (
 
 	"callboard/bridge/extensions/ros/rosbag"
 	"callboard/bridge/extensions/ros/toplayer"
+	"callboard/bridge/recording"
 	"callboard/internal/problem"
 )
 
@@ -36,10 +37,10 @@ func newBagGroup() *bagGroup {
 // a recorder writes only to the first file of a split bag. Bags that have a topic
 // for the same time share nothing. Call Join before reading: it skips bags that
 // have been read, and files of other formats.
-func Join(files ...*File) {
+func Join(files ...*recording.File) {
 	g := newBagGroup()
 	for _, f := range files {
-		if b := f.bag; b != nil && b.group != g && len(b.group.bags) == 1 && !b.group.surveyed {
+		if b := bagOf(f); b != nil && b.group != g && len(b.group.bags) == 1 && !b.group.surveyed {
 			g.bags, b.group = append(g.bags, b), g
 		}
 	}
@@ -133,9 +134,10 @@ func (b *bag) warnings(texts []string) (all []*problem.Problem) {
 
 // Guesses returns the warnings about a ROS bag's robots, mounts and frames, which
 // a Reader also reports before the first record. Other formats have none.
-func (f *File) Guesses() []*problem.Problem {
-	if f.bag == nil || f.bag.group.survey() != nil { // a Reader reports the error
+func Guesses(f *recording.File) []*problem.Problem {
+	b := bagOf(f)
+	if b == nil || b.group.survey() != nil { // a Reader reports the error
 		return nil
 	}
-	return f.bag.warnings(f.bag.full.layout.Warnings)
+	return b.warnings(b.full.layout.Warnings)
 }

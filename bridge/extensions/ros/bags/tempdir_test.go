@@ -1,4 +1,4 @@
-package recording_test
+package bags_test
 
 import (
 	"os"
@@ -7,11 +7,12 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
+	"callboard/bridge/extensions/ros/bags"
 	"callboard/bridge/recording"
 )
 
 func TestCompressedBagExpandsInTheGivenFolder(t *testing.T) {
-	plain, err := os.ReadFile("../../testdata/bags/breach.mcap")
+	plain, err := os.ReadFile("../../../../testdata/bags/breach.mcap")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -25,7 +26,7 @@ func TestCompressedBagExpandsInTheGivenFolder(t *testing.T) {
 	}
 	tempDir := t.TempDir()
 	t.Setenv("TMPDIR", filepath.Join(tempDir, "missing"))
-	file, err := recording.OpenWithTempDir(bag, tempDir)
+	file, err := bags.OpenWithTempDir(bag, tempDir)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,4 +1,4 @@
-package recording
+package bags
 
 import (
 	"encoding/json"
@@ -6,13 +6,14 @@ import (
 	"io"
 
 	"callboard/bridge/extensions/ros/toplayer"
+	"callboard/bridge/recording"
 	"callboard/internal/problem"
 	"callboard/player/floorplan"
 )
 
 // readPlan makes a floor plan of the bag's last valid OccupancyGrid, which is
 // the most complete one of a mapping run.
-func (b *bag) readPlan() (*World, error) {
+func (b *bag) readPlan() (*recording.World, error) {
 	v, err := b.view(false)
 	if err != nil || v.layout.World == "" {
 		return nil, err
@@ -46,7 +47,7 @@ func (b *bag) readPlan() (*World, error) {
 }
 
 // planWorld stores a plan in the form that a broker serves.
-func planWorld(name string, p floorplan.Plan) (*World, error) {
+func planWorld(name string, p floorplan.Plan) (*recording.World, error) {
 	type outline struct {
 		Points [][2]float64 `json:"points"`
 		Closed bool         `json:"closed"`
@@ -60,5 +61,5 @@ func planWorld(name string, p floorplan.Plan) (*World, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &World{Files: []WorldFile{PlanFile(name, data)}}, nil
+	return &recording.World{Files: []recording.WorldFile{recording.PlanFile(name, data)}}, nil
 }

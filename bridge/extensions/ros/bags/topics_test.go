@@ -1,4 +1,4 @@
-package recording_test
+package bags_test
 
 import (
 	"encoding/binary"
@@ -103,7 +103,7 @@ func TestUnusedTypeDoesNotHideTopic(t *testing.T) {
 
 // The bag has 22 kB, and a mostly unknown map of 5,000 by 5,000 cells.
 func TestLargeCompressedMap(t *testing.T) {
-	f := openedBag(t, "../../testdata/bags/large-map.mcap")
+	f := openedBag(t, "../../../../testdata/bags/large-map.mcap")
 	if got := topicReadings(t, f); len(got) < 2 {
 		t.Errorf("got the readings %v, want the map and odometry", got)
 	}

@@ -1,4 +1,4 @@
-package recording_test
+package bags_test
 
 import (
 	"fmt"
@@ -10,6 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"callboard/bridge/extensions/ros/bags"
 	"callboard/bridge/extensions/ros/rosbag/bagtest"
 	"callboard/bridge/extensions/ros/roslive/roslivetest"
 	"callboard/bridge/recording"
@@ -98,7 +99,7 @@ func TestScannersShareATopic(t *testing.T) {
 		for _, withTF := range []bool{false, true} {
 			f := scannerBag(t, 120, withTF, tt.scanners...)
 			if tt.earlier != nil {
-				recording.Join(scannerBag(t, 100, withTF, tt.earlier...), f)
+				bags.Join(scannerBag(t, 100, withTF, tt.earlier...), f)
 			}
 			for _, skipFrames := range []bool{true, false} {
 				got, _ := countScans(t, f, skipFrames)

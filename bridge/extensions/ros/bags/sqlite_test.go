@@ -1,5 +1,5 @@
 //go:build !quick
 
-package recording_test
+package bags_test
 
 import _ "modernc.org/sqlite" // for the public SQLite bag

@@ -1,4 +1,4 @@
-package recording
+package bags
 
 import (
 	"slices"
@@ -6,6 +6,7 @@ import (
 
 	"callboard/bridge/extensions/ros/rosbag"
 	"callboard/bridge/extensions/ros/toplayer"
+	"callboard/bridge/recording"
 	"callboard/internal/rosdef"
 	"callboard/player"
 )
@@ -78,34 +79,22 @@ func (v *bagView) choose(in *rosbag.Reader, keep func(*toplayer.Topic) bool) map
 // PoseSetting is what a robot's settings say about its pose in a ROS bag.
 type PoseSetting = toplayer.PoseSetting
 
-// BagSettings change how a ROS bag is read.
-type BagSettings struct {
+// Settings change how a ROS bag is read.
+type Settings struct {
 	// Poses has the settings of robots by their names in the bag. The name "" stands for the only robot.
 	Poses map[string]PoseSetting
 	// Types defines the types that the bag does not. Default: the built-in types.
 	Types *rosdef.Library
 }
 
-// SetBagSettings must be called before the file is read. Other formats ignore it.
-func (f *File) SetBagSettings(s BagSettings) {
-	if f.bag != nil {
-		f.bag.settings = s
+// Configure must be called before the file is read. Other formats ignore it.
+func Configure(f *recording.File, s Settings) {
+	if b := bagOf(f); b != nil {
+		b.settings = s
 	}
 }
 
-// TimeOptions returns the cheapest Options that give the robots and the times of their readings.
-func (f *File) TimeOptions() Options {
-	return Options{Want: func(*player.Device, uint8) bool { return false }, Topics: f.TimingTopics(), SkipFrames: true}
-}
-
-// TimingTopics returns the value of Options.Topics that a run needs for a timeline:
-// all topics for a ROS bag without sensors, and otherwise nil.
-func (f *File) TimingTopics() func(*player.Topic) bool {
-	if f.bag == nil {
-		return nil
-	}
-	if v, err := f.bag.view(true); err != nil || v.layout.HasSensors() { // a Reader reports the error
-		return nil
-	}
-	return func(*player.Topic) bool { return true }
+func (b *bag) LacksSensors() bool {
+	v, err := b.view(true)
+	return err == nil && !v.layout.HasSensors() // a Reader reports the error
 }

@@ -1,4 +1,4 @@
-package recording
+package bags
 
 import (
 	"cmp"
@@ -9,6 +9,7 @@ import (
 
 	"callboard/bridge/extensions/ros/rosbag"
 	"callboard/bridge/extensions/ros/toplayer"
+	"callboard/bridge/recording"
 	"callboard/internal/problem"
 	"callboard/internal/rosdef"
 	"callboard/player"
@@ -97,30 +98,23 @@ func (b *bag) topicDevices(v *bagView, t *rosbag.Topic, makeDevices deviceMaker)
 	return makeDevices(v.layout, v.topics[keyOf(t)], index)
 }
 
-// TopicDevices returns a device of player.InterfaceTopic for each topic of a ROS
-// bag and each robot that has it. Only the topics that describe accepts have their
-// Definition or Problem. Other formats return none.
-func (f *File) TopicDevices(describe func(*player.Topic) bool) (all []*player.Device, err error) {
-	return f.listTopicDevices(ownDevices, describe)
+func (b *bag) TopicDevices(describe func(*player.Topic) bool) ([]*player.Device, error) {
+	return b.listTopicDevices(ownDevices, describe)
 }
 
-// ForeignTopicDevices is TopicDevices for each robot that does not have the topic.
-func (f *File) ForeignTopicDevices(describe func(*player.Topic) bool) ([]*player.Device, error) {
-	return f.listTopicDevices(foreignDevices, describe)
+func (b *bag) ForeignTopicDevices(describe func(*player.Topic) bool) ([]*player.Device, error) {
+	return b.listTopicDevices(foreignDevices, describe)
 }
 
-func (f *File) listTopicDevices(makeDevices deviceMaker, describe func(*player.Topic) bool) (all []*player.Device, err error) {
-	if f.bag == nil {
-		return nil, nil
-	}
-	v, err := f.bag.view(true)
+func (b *bag) listTopicDevices(makeDevices deviceMaker, describe func(*player.Topic) bool) (all []*player.Device, err error) {
+	v, err := b.view(true)
 	if err != nil {
 		return nil, err
 	}
-	for _, t := range f.bag.listed {
-		devices := f.bag.topicDevices(v, t, makeDevices)
+	for _, t := range b.listed {
+		devices := b.topicDevices(v, t, makeDevices)
 		if slices.ContainsFunc(devices, func(d *player.Device) bool { return describe(d.Annotation.Topic) }) {
-			f.bag.describe(t, devices)
+			b.describe(t, devices)
 		}
 		all = append(all, devices...)
 	}
@@ -152,25 +146,22 @@ func (b *bag) findClock(v *bagView) *toplayer.Topic {
 	return v.clock
 }
 
-// clockTopic returns the name of the topic whose stamps are the clock of a bag without sensors, or "".
-func (f *File) clockTopic() string {
-	if f.bag == nil {
-		return ""
-	}
-	v, err := f.bag.view(true)
+func (b *bag) ClockTopic() string {
+	v, err := b.view(true)
 	if err != nil { // a Reader reports it
 		return ""
 	}
-	if clock := f.bag.findClock(v); clock != nil {
+	if clock := b.findClock(v); clock != nil {
 		return clock.Name
 	}
 	return ""
 }
 
 // Misfit returns the first message that a reader has found not to fit its topic's definition, or nil.
-func (f *File) Misfit() *problem.Problem {
-	if f.bag == nil {
+func Misfit(f *recording.File) *problem.Problem {
+	b := bagOf(f)
+	if b == nil {
 		return nil
 	}
-	return f.bag.misfit.Load()
+	return b.misfit.Load()
 }

@@ -1,4 +1,4 @@
-package recording_test
+package bags_test
 
 import (
 	"errors"
@@ -41,7 +41,7 @@ func sensorReadings(t *testing.T, name string, o recording.Options, withFrames b
 }
 
 func TestBagOptionsChangeNoReading(t *testing.T) {
-	names, err := filepath.Glob("../../testdata/bags/*.[bm][ac]*")
+	names, err := filepath.Glob("../../../../testdata/bags/*.[bm][ac]*")
 	if err != nil || len(names) == 0 {
 		t.Fatalf("no bags: %v", err)
 	}
@@ -58,7 +58,7 @@ func TestBagOptionsChangeNoReading(t *testing.T) {
 // The full survey of this bag finds invalid transforms.
 func TestSkipFramesLeavesOutTF(t *testing.T) {
 	for _, skip := range []bool{false, true} {
-		r, err := openedBag(t, "../../testdata/bags/zero-quaternion.mcap").Reader(recording.Options{SkipFrames: skip})
+		r, err := openedBag(t, "../../../../testdata/bags/zero-quaternion.mcap").Reader(recording.Options{SkipFrames: skip})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -72,7 +72,7 @@ func TestSkipFramesLeavesOutTF(t *testing.T) {
 // Unwanted values are skipped without decoding them, which must change no time or subtype.
 func TestUnwantedPayloadsChangeNoHeader(t *testing.T) {
 	headers := func(o recording.Options) (all []player.Header) {
-		r, err := openedBag(t, "../../testdata/bags/sensors.bag").Reader(o)
+		r, err := openedBag(t, "../../../../testdata/bags/sensors.bag").Reader(o)
 		if err != nil {
 			t.Fatal(err)
 		}
