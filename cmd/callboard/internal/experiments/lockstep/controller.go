@@ -22,6 +22,7 @@ import (
 	"time"
 
 	"callboard/bridge/config"
+	"callboard/bridge/extensions/publishing/hosting"
 	"callboard/bridge/node"
 	"callboard/bridge/overlay"
 	"callboard/bridge/overlay/api"
@@ -122,7 +123,7 @@ type Controller struct {
 	blind    *node.LocalBlindness
 	now      time.Duration // simulated
 
-	publishing node.LocalPublishing
+	publishing hosting.Local
 
 	lastReadings lastReadings
 
@@ -168,7 +169,7 @@ func open(cfg Config) (*Controller, error) {
 	}
 	c.offline.CompleteFirst = true // at a broker, robots have readings before a client subscribes
 	c.motion.Settings = cfg.Settings
-	c.publishing = node.LocalPublishing{Robots: &c.motion, World: cfg.World, Memory: cfg.Limits.Memory}
+	c.publishing = hosting.Local{Robots: &c.motion, World: cfg.World, Memory: cfg.Limits.Memory}
 	for i, name := range cfg.Stepper.Robots() {
 		r := c.addRobot(name, cfg.World, cfg.Stepper.Devices(i))
 		var settings config.Robot

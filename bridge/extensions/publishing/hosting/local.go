@@ -1,10 +1,9 @@
-package node
+package hosting
 
 import (
 	"cmp"
 	"fmt"
 
-	"callboard/bridge/extensions/publishing/hosting"
 	"callboard/bridge/robots"
 	"callboard/bridge/robots/published"
 	"callboard/player"
@@ -20,9 +19,9 @@ const waitingOverhead = 256
 var errTooManyWaiting = &protocol.Problem{Code: protocol.Overloaded,
 	Message: fmt.Sprintf("the readings published in one step exceed %d MiB; advance the simulation", maxWaitingBytes>>20)}
 
-// LocalPublishing accepts published readings without a broker, for one simulated world. It applies
+// Local accepts published readings without a broker, for one simulated world. It applies
 // a broker's checks, and keeps the readings until the next step. It is not safe for concurrent use.
-type LocalPublishing struct {
+type Local struct {
 	Robots *robots.Local
 	World  string // of the simulated robots
 	Memory int64  // limits.memory; 0: no limit
@@ -46,12 +45,12 @@ type waitingReading struct {
 
 // Accept queues a reading of a session, unless it is a duplicate. It returns the answer
 // that a broker would send, or nil if there is none.
-func (l *LocalPublishing) Accept(session string, m *protocol.Publish) any {
+func (l *Local) Accept(session string, m *protocol.Publish) any {
 	var refusal *protocol.ErrorInfo
 	if x, err := published.Parse(m); err != nil {
 		refusal = &protocol.ErrorInfo{Code: protocol.BadMessage, Message: err.Error()}
 	} else if err := l.enqueue(m.Robot, published.Hash(cmp.Or(m.Publisher, session), m.Robot), x); err != nil {
-		refusal = hosting.ErrorInfo(err)
+		refusal = ErrorInfo(err)
 	}
 	switch {
 	case m.ID != "":
@@ -62,7 +61,7 @@ func (l *LocalPublishing) Accept(session string, m *protocol.Publish) any {
 	return nil
 }
 
-func (l *LocalPublishing) enqueue(robot string, stream uint64, x *published.Reading) error {
+func (l *Local) enqueue(robot string, stream uint64, x *published.Reading) error {
 	if x.ID != 0 && l.ledger.Has(stream, x.ID) {
 		return nil
 	}
@@ -92,15 +91,15 @@ func (l *LocalPublishing) enqueue(robot string, stream uint64, x *published.Read
 }
 
 // open returns a reading's device, and counts its memory.
-func (l *LocalPublishing) open(robot string, x *published.Reading) (*player.Device, error) {
+func (l *Local) open(robot string, x *published.Reading) (*player.Device, error) {
 	key := localDevice{robot, x.Addr()}
-	growth := max(hosting.DeviceSize(x)-l.sizes[key], 0)
+	growth := max(DeviceSize(x)-l.sizes[key], 0)
 	used := l.used + growth
 	if !l.Robots.Has(robot) {
-		used += hosting.RobotMemory + hosting.PublisherMemory
+		used += RobotMemory + PublisherMemory
 	}
-	if l.Memory > 0 && used > l.Memory/hosting.RobotShare {
-		return nil, hosting.ErrMemory
+	if l.Memory > 0 && used > l.Memory/RobotShare {
+		return nil, ErrMemory
 	}
 	device, err := l.Robots.OpenPublished(robot, l.World, x)
 	if err != nil {
@@ -115,7 +114,7 @@ func (l *LocalPublishing) open(robot string, x *published.Reading) (*player.Devi
 }
 
 // Take empties the queue. Readings without a time of their own get now, in s.
-func (l *LocalPublishing) Take(now float64) (all []player.Reading) {
+func (l *Local) Take(now float64) (all []player.Reading) {
 	for _, w := range l.waiting {
 		if !w.stamped {
 			w.Time = now
