@@ -16,7 +16,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"callboard/bridge/clientapi"
@@ -37,6 +36,8 @@ import (
 	"callboard/subscribe/condition"
 
 	"golang.org/x/sync/errgroup"
+
+	"callboard/internal/concurrent"
 )
 
 // Config is what a Bridge is made of.
@@ -90,9 +91,9 @@ type Config struct {
 type Bridge struct {
 	lookingBack sync.Mutex // so that it takes one processor at most
 
-	reloading longlock.Mutex           // held during a reload, and while parts are built from settings
-	newest    *life                    // serves, or will after a takeover; guarded by reloading
-	settings  atomic.Pointer[settings] // the source of all reloadable keys
+	reloading longlock.Mutex               // held during a reload, and while parts are built from settings
+	newest    *life                        // serves, or will after a takeover; guarded by reloading
+	settings  concurrent.Pointer[settings] // the source of all reloadable keys
 	reloads   reloadMetrics
 	ros       rosSources
 
@@ -105,9 +106,9 @@ type Bridge struct {
 	push     *push.Server
 	clips    clips
 	tls      bool
-	life     atomic.Pointer[life] // nil: another process is the broker, or none
-	role     extensions.Role      // nil: this process is the broker as long as it runs
-	votes    *witness.Votes       // nil: one with a role is no witness
+	life     concurrent.Pointer[life] // nil: another process is the broker, or none
+	role     extensions.Role          // nil: this process is the broker as long as it runs
+	votes    *witness.Votes           // nil: one with a role is no witness
 
 	neighbourURLs *neighbourURLs
 }

@@ -10,7 +10,6 @@ import (
 	"net"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"callboard/bridge/clientapi"
@@ -18,6 +17,7 @@ import (
 	"callboard/bridge/extensions/clip/clipview"
 	"callboard/bridge/push"
 	"callboard/bridge/recording"
+	"callboard/internal/concurrent"
 	"callboard/internal/problem"
 	"callboard/player"
 	"callboard/subscribe/protocol"
@@ -40,7 +40,7 @@ const maxSurveyed = 64
 type clips struct {
 	bridge  *Bridge
 	viewers clipview.Pool
-	found   atomic.Pointer[foundClip]
+	found   concurrent.Pointer[foundClip]
 
 	mu       sync.Mutex // held during a survey, so that surveys use at most one CPU
 	surveyed map[clientapi.Clip]clipContents

@@ -10,7 +10,6 @@ import (
 	"net/netip"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"callboard/bridge/beacon"
@@ -20,6 +19,7 @@ import (
 	"callboard/bridge/node"
 	"callboard/bridge/overlay/api"
 	"callboard/internal/clock"
+	"callboard/internal/concurrent"
 	"callboard/internal/lograte"
 	"callboard/internal/metric"
 )
@@ -61,8 +61,8 @@ type finder struct {
 	handler *node.Neighbours
 	logger  *slog.Logger
 	log     *lograte.Log
-	stats   atomic.Pointer[adhoc.Stats]
-	near    atomic.Pointer[[]adhoc.Neighbour]
+	stats   concurrent.Pointer[adhoc.Stats]
+	near    concurrent.Pointer[[]adhoc.Neighbour]
 
 	mu     sync.Mutex
 	fixed  []link.Neighbour  // that are configured

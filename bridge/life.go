@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"net"
-	"sync/atomic"
 	"time"
 
 	"callboard/bridge/beacon"
@@ -24,6 +23,8 @@ import (
 	"callboard/subscribe/protocol"
 
 	"golang.org/x/sync/errgroup"
+
+	"callboard/internal/concurrent"
 )
 
 // life is a broker while it serves, with all that ends with that: as long as the
@@ -46,9 +47,9 @@ type life struct {
 	segments     []*socket.Segment
 	beacon       *beacon.Sender // nil: it is not announced
 
-	pool      extensions.Pool           // nil: it is in none
-	shares    map[string]share          // of the pool, by address; guarded by reloading
-	doubtedAt atomic.Pointer[time.Time] // see watchClaims
+	pool      extensions.Pool               // nil: it is in none
+	shares    map[string]share              // of the pool, by address; guarded by reloading
+	doubtedAt concurrent.Pointer[time.Time] // see watchClaims
 }
 
 // newLife makes a broker that has restored records. It can restore more before it

@@ -3,13 +3,12 @@
 package bridge
 
 import (
-	"sync/atomic"
-
 	"callboard/bridge/extensions"
 	"callboard/bridge/extensions/nats/pool"
 	"callboard/bridge/extensions/nats/spare"
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots"
+	"callboard/internal/concurrent"
 )
 
 func newSpare(env extensions.Environment) (extensions.Role, error) { return spare.New(env), nil }
@@ -27,7 +26,7 @@ func (b *life) joinPool() (extensions.Pool, error) {
 // poolMember implements extensions.Pool. A server that the configuration lists needs no claim.
 type poolMember struct {
 	*pool.Member
-	settings *atomic.Pointer[settings]
+	settings *concurrent.Pointer[settings]
 }
 
 func (m poolMember) Claim(robot string) extensions.Claim {

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"sync/atomic"
 
+	"callboard/internal/concurrent"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/internal/immutable"
 	"callboard/subscribe/protocol"
@@ -35,15 +36,15 @@ type Matcher struct {
 	compiler *condition.Compiler
 	load     int // of a client
 	seed     maphash.Seed
-	snapshot atomic.Pointer[snapshot]
-	recent   [maxRecent]atomic.Pointer[compiled]
-	probes   [maxRecent]atomic.Pointer[Probe] // see sharedProbe
+	snapshot concurrent.Pointer[snapshot]
+	recent   [maxRecent]concurrent.Pointer[compiled]
+	probes   [maxRecent]concurrent.Pointer[Probe] // see sharedProbe
 
 	historyLimit int64
 	historyBytes atomic.Int64
 
 	proximity proximity.Config
-	sharing   atomic.Pointer[demand] // has only arguments, and is new each time SharePoses turns on
+	sharing   concurrent.Pointer[demand] // has only arguments, and is new each time SharePoses turns on
 
 	// What follows belongs to the goroutine that installs.
 	newest   *snapshot        // that was prepared, perhaps not visible yet

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"callboard/internal/concurrent"
 	"callboard/player"
 	"callboard/subscribe/view"
 )
@@ -25,7 +26,7 @@ type counts struct {
 
 // status is what other goroutines may read of a session.
 type status struct {
-	devices atomic.Pointer[[]player.Addr]
+	devices concurrent.Pointer[[]player.Addr]
 	have    atomic.Uint32 // view.Kinds that have a reading
 	source  atomic.Uint32 // the player.PoseSource plus 1; 0: none
 	counts  [3 + view.NumReasons]atomic.Uint64

@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"hash/maphash"
 	"sync"
-	"sync/atomic"
 
+	"callboard/internal/concurrent"
 	"callboard/subscribe/protocol"
 )
 
@@ -52,7 +52,7 @@ const largeReading = 16 << 10
 // conversions remembers what recent readings were converted to, so that the clients who take one
 // reading share the work. A reading is identified by its address, because it never changes.
 type conversions struct {
-	slots [128]atomic.Pointer[conversion]
+	slots [128]concurrent.Pointer[conversion]
 }
 
 type conversion struct {

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"log/slog"
 	"math"
-	"sync"
 
 	"callboard/bridge/clientapi"
+	"callboard/internal/concurrent"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/server"
@@ -35,7 +35,7 @@ type board struct {
 	robots []string // of the port; none: all
 	log    *slog.Logger
 
-	subscribers sync.Map // server.Client → *subscriber
+	subscribers concurrent.Map // server.Client → *subscriber
 }
 
 // watched is a condition that a program has subscribed to.

@@ -29,6 +29,8 @@ import (
 	"callboard/player/server"
 
 	"golang.org/x/sync/errgroup"
+
+	"callboard/internal/concurrent"
 )
 
 // maxPorts is how many robots get a port each; more share one.
@@ -95,7 +97,7 @@ type Gateway struct {
 	confirm func(context.Context) error
 	config  Config
 	limit   *connlimit.Limit
-	layout  atomic.Pointer[layout]
+	layout  concurrent.Pointer[layout]
 	stop    context.Context // ended: devices are not waited for; set by Run
 
 	mu     longlock.Mutex  // held while ports are started or stopped

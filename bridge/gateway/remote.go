@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"callboard/internal/concurrent"
 	"callboard/player"
 	"callboard/player/client"
 	"callboard/player/server"
@@ -20,7 +21,7 @@ type remote struct {
 	gateway *Gateway
 	address string
 	log     *slog.Logger
-	client  atomic.Pointer[client.Client]
+	client  concurrent.Pointer[client.Client]
 	robots  []*robot
 	probes
 	isWaitingReplay atomic.Bool // see SetPace

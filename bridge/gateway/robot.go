@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"callboard/internal/concurrent"
 	"callboard/internal/deadline"
 	"callboard/player"
 	"callboard/player/client"
@@ -29,7 +30,7 @@ type robot struct {
 	port     *port
 	pub      server.Publisher
 
-	table atomic.Pointer[map[device]player.Addr] // by address here: the Player server's
+	table concurrent.Pointer[map[device]player.Addr] // by address here: the Player server's
 
 	// Of the session's goroutine:
 	numbering numbering
@@ -41,8 +42,8 @@ type robot struct {
 	open      map[device]player.Addr // devices that are open, with the Player server's address
 	commanded map[device]time.Time   // when the Owner last got a command for each
 
-	origins sync.Map // server.Client → *origin
-	guests  sync.Map // device of the Player server → the other *robot that owns it
+	origins concurrent.Map // server.Client → *origin
+	guests  concurrent.Map // device of the Player server → the other *robot that owns it
 
 	counters counters
 }

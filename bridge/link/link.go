@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"callboard/bridge/overlay/api"
+	"callboard/internal/concurrent"
 	"callboard/internal/connlimit"
 	"callboard/internal/lograte"
 	"callboard/internal/wake"
@@ -76,7 +77,7 @@ type Config struct {
 // Links are a broker's links with its neighbours.
 type Links struct {
 	cfg        Config
-	neighbours atomic.Pointer[neighbours]
+	neighbours concurrent.Pointer[neighbours]
 	sessions   atomic.Uint64 // numbers given
 	attempts   atomic.Uint64 // dials made; begins with the time
 	term       atomic.Uint64 // that was announced last

@@ -3,10 +3,10 @@ package node
 import (
 	"cmp"
 	"math"
-	"sync/atomic"
 	"time"
 
 	"callboard/bridge/node/internal/queue"
+	"callboard/internal/concurrent"
 )
 
 // A replay that has waited for stallPatience is reported, and again after each stallReminder.
@@ -18,9 +18,9 @@ const (
 // backpressure holds back the sessions that can wait while the inboxes are full.
 // Node.stepping guards set.
 type backpressure struct {
-	wait     atomic.Pointer[chan struct{}]
-	watched  atomic.Pointer[chan struct{}] // the latest wait that has held a replay
-	warnedAt time.Time                     // guarded by Node.stepping
+	wait     concurrent.Pointer[chan struct{}]
+	watched  concurrent.Pointer[chan struct{}] // the latest wait that has held a replay
+	warnedAt time.Time                         // guarded by Node.stepping
 }
 
 // set is told whether the inboxes have room.

@@ -22,6 +22,8 @@ import (
 	"callboard/subscribe/protocol"
 
 	"github.com/gorilla/websocket"
+
+	"callboard/internal/concurrent"
 )
 
 const (
@@ -74,9 +76,9 @@ type session struct {
 	liveness   liveness
 	remoteAddr string
 
-	credential atomic.Pointer[credential]       // nil until a token was shown
-	origin     string                           // the configured origin that admitted it, if any
-	revoked    atomic.Pointer[protocol.Problem] // why SetAccess closed it
+	credential concurrent.Pointer[credential]       // nil until a token was shown
+	origin     string                               // the configured origin that admitted it, if any
+	revoked    concurrent.Pointer[protocol.Problem] // why SetAccess closed it
 }
 
 // serve begins the session.

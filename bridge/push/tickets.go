@@ -9,6 +9,7 @@ import (
 	"callboard/bridge/drive/expiry"
 	"callboard/bridge/drive/sender"
 	"callboard/internal/clock"
+	"callboard/internal/concurrent"
 	"callboard/subscribe/protocol"
 )
 
@@ -17,7 +18,7 @@ type tickets struct {
 	id      string      // of the connection, unique in the network
 	clock   clock.Clock // in which the client states issue times
 	reports atomic.Bool // the client asked for the clock
-	session atomic.Pointer[expiry.Position]
+	session concurrent.Pointer[expiry.Position]
 	last    atomic.Uint64
 
 	resumedAt time.Time // of the hello, if that has resumed a session

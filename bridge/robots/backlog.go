@@ -9,12 +9,13 @@ import (
 	"time"
 
 	"callboard/bridge/robots/backlog"
+	"callboard/internal/concurrent"
 )
 
 // backlogWatch follows the readings that wait in a session's socket.
 type backlogWatch struct {
-	conn    atomic.Pointer[net.Conn] // the latest
-	askedAt atomic.Int64             // a time.Duration of fairness.now, of the unanswered request for the server's clock; 0: none
+	conn    concurrent.Pointer[net.Conn] // the latest
+	askedAt atomic.Int64                 // a time.Duration of fairness.now, of the unanswered request for the server's clock; 0: none
 
 	// These belong to Robots.watchBacklogs.
 	sampled *net.Conn // to which socket applies

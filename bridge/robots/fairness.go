@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"callboard/bridge/robots/fairness"
+	"callboard/internal/concurrent"
 	"callboard/subscribe"
 )
 
@@ -17,9 +18,9 @@ type fairShares struct {
 	owner *Robots
 	began time.Time
 
-	skipped      atomic.Pointer[[]subscribe.Key] // the policy's
-	meteredUntil atomic.Int64                    // likewise
-	cpuUntil     atomic.Int64                    // up to which metered work is limited to its thread's CPU time
+	skipped      concurrent.Pointer[[]subscribe.Key] // the policy's
+	meteredUntil atomic.Int64                        // likewise
+	cpuUntil     atomic.Int64                        // up to which metered work is limited to its thread's CPU time
 
 	mu     sync.Mutex // guards the policy and all its queues
 	policy *fairness.Policy

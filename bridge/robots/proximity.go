@@ -3,11 +3,11 @@ package robots
 import (
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"callboard/bridge/robots/poses"
 	"callboard/bridge/robots/presses"
+	"callboard/internal/concurrent"
 	"callboard/internal/metric"
 	"callboard/player"
 	"callboard/subscribe"
@@ -18,9 +18,9 @@ import (
 // comparing is the state of conditions across robots.
 type comparing struct {
 	hub    *poses.Hub
-	remote atomic.Pointer[[]Placement]
+	remote concurrent.Pointer[[]Placement]
 
-	purposes atomic.Pointer[map[uint64]purpose] // by argument
+	purposes concurrent.Pointer[map[uint64]purpose] // by argument
 
 	changing       sync.Mutex           // guards the six below
 	kept           []condition.Argument // see keepAsked

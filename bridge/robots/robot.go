@@ -15,6 +15,7 @@ import (
 	"callboard/bridge/robots/explain"
 	"callboard/bridge/robots/memory"
 	"callboard/bridge/robots/shadow"
+	"callboard/internal/concurrent"
 	"callboard/internal/smallmap"
 	"callboard/player"
 	"callboard/player/client"
@@ -43,11 +44,11 @@ type robot struct {
 
 	formerNames []string // of its devices, before reloads; set before others see the robot
 
-	resetWatch atomic.Pointer[resetWatch] // nil unless it is being reset
+	resetWatch concurrent.Pointer[resetWatch] // nil unless it is being reset
 	suspension suspension
 	oldStalls  []player.Addr // as a standby has them from the active
 
-	record         atomic.Pointer[memory.Entry]
+	record         concurrent.Pointer[memory.Entry]
 	isRecordDue    atomic.Bool // see noteRecordChange
 	hasServedLimit atomic.Bool // a limit's fleet function has read it; a cut link does not end that
 

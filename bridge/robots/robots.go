@@ -28,6 +28,7 @@ import (
 	"callboard/bridge/robots/rosrobot"
 	"callboard/bridge/robots/shadow"
 	"callboard/internal/clock"
+	"callboard/internal/concurrent"
 	"callboard/internal/lograte"
 	"callboard/internal/longlock"
 	"callboard/internal/metric"
@@ -182,7 +183,7 @@ type Event struct {
 // Robots supervises the Player sessions of one broker.
 type Robots struct {
 	config  Config
-	roster  atomic.Pointer[roster]
+	roster  concurrent.Pointer[roster]
 	changes rosterChanges
 	fields  fields
 	grids   grids
@@ -202,7 +203,7 @@ type Robots struct {
 	turns         turns
 	explaining    chan struct{} // holds one while Why works or rests
 
-	rulebook atomic.Pointer[rulebook]
+	rulebook concurrent.Pointer[rulebook]
 	ruled    chan struct{} // holds one: the rulebook has changed
 	ruleLog  *lograte.Log
 	clips    ClipWriter

@@ -19,6 +19,7 @@ import (
 	"callboard/bridge/robots/redial"
 	"callboard/bridge/robots/rosrobot"
 	"callboard/bridge/robots/shadow"
+	"callboard/internal/concurrent"
 	"callboard/internal/repeats"
 	"callboard/internal/smallmap"
 	"callboard/internal/wake"
@@ -47,7 +48,7 @@ type session struct {
 	outcomes  planners.Outcomes
 	redial    *redial.Server // nil for a ROS or published robot
 
-	pong atomic.Pointer[rosrobot.RoundTrip] // of a ROS bridge, until takeClock takes it
+	pong concurrent.Pointer[rosrobot.RoundTrip] // of a ROS bridge, until takeClock takes it
 
 	decoded time.Time    // when the newest message was
 	raw     []byte       // its body
@@ -59,7 +60,7 @@ type session struct {
 
 	lastReport proximity.Report // of a published robot; see repeatValues
 
-	nextWorld atomic.Pointer[string] // see acceptWorld
+	nextWorld concurrent.Pointer[string] // see acceptWorld
 
 	isRetired atomic.Bool // its robots have passed their records on
 
@@ -72,8 +73,8 @@ type session struct {
 	testing    sync.Mutex
 	advanceDue atomic.Bool // the next reading is to call advance
 
-	simulation atomic.Pointer[session] // with the Player server that server.Simulation names; nil: none is known
-	simulated  atomic.Bool             // there is that one, or this server has a simulation
+	simulation concurrent.Pointer[session] // with the Player server that server.Simulation names; nil: none is known
+	simulated  atomic.Bool                 // there is that one, or this server has a simulation
 
 	stands gate          // open while the session stands
 	upped  chan struct{} // holds one: a session has begun

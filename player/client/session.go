@@ -13,6 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"callboard/internal/concurrent"
 	"callboard/internal/peerhost"
 	"callboard/player"
 	"callboard/player/iface"
@@ -60,11 +61,11 @@ type session struct {
 	pulling    bool   // a round is on its way
 	warned     map[uint64]bool
 
-	stopping      <-chan struct{}             // closed when Run is to end
-	awaitsClients bool                        // the server waits for its clients
-	streaming     bool                        // see checkpoint.Streaming
-	pace          atomic.Uint32               // the latest checkpoint.Pace
-	awaitingLog   atomic.Pointer[player.Addr] // of a replay that waits for a consumer; else nil
+	stopping      <-chan struct{}                 // closed when Run is to end
+	awaitsClients bool                            // the server waits for its clients
+	streaming     bool                            // see checkpoint.Streaming
+	pace          atomic.Uint32                   // the latest checkpoint.Pace
+	awaitingLog   concurrent.Pointer[player.Addr] // of a replay that waits for a consumer; else nil
 
 	burst    bool        // Relay.Data was called
 	unlisted bool        // the relay has not been told of the devices as they are

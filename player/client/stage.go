@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"callboard/internal/concurrent"
 	"callboard/player"
 	"callboard/player/iface"
 )
@@ -30,9 +31,9 @@ const (
 // stageWatch recognises a real Stage that is paused in its window; see DESIGN.md.
 type stageWatch struct {
 	isStage      atomic.Bool
-	silentSince  atomic.Pointer[time.Time] // when it stopped answering; nil once its clock has moved
-	hasKeepAlive bool                      // TCP ends the connection if the host dies
-	clock        float64                   // s, simulated
+	silentSince  concurrent.Pointer[time.Time] // when it stopped answering; nil once its clock has moved
+	hasKeepAlive bool                          // TCP ends the connection if the host dies
+	clock        float64                       // s, simulated
 
 	hold     openHold // of all devices
 	isPolled bool     // see pollStageClock

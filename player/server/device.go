@@ -6,13 +6,14 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"callboard/internal/concurrent"
 	"callboard/player"
 )
 
 // device is one device of a driver, with the clients that have opened it.
 type device struct {
-	addr   player.Addr            // complete
-	name   atomic.Pointer[string] // of the driver
+	addr   player.Addr                // complete
+	name   concurrent.Pointer[string] // of the driver
 	driver Driver
 	relay  bool // the driver is a Relay
 
@@ -20,10 +21,10 @@ type device struct {
 	// be opened, and stays only for those who have it open.
 	withdrawn atomic.Bool
 
-	annotation atomic.Pointer[annotation] // nil until Annotate sets one
+	annotation concurrent.Pointer[annotation] // nil until Annotate sets one
 
 	mu   sync.Mutex // held while it is opened and closed
-	subs atomic.Pointer[[]*subscription]
+	subs concurrent.Pointer[[]*subscription]
 }
 
 // subscription is a device that a client has opened.

@@ -14,6 +14,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"callboard/internal/concurrent"
 	"callboard/internal/connlimit"
 	"callboard/player"
 	"callboard/player/iface"
@@ -85,7 +86,7 @@ type Server struct {
 	log          *slog.Logger
 	host, port   uint32
 	banner       [player.BannerSize]byte
-	devices      atomic.Pointer[devices]
+	devices      concurrent.Pointer[devices]
 	counters     counters
 	batches      atomic.Int32 // running
 	pacer        pacer

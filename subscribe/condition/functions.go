@@ -3,8 +3,8 @@ package condition
 import (
 	"math"
 	"slices"
-	"sync/atomic"
 
+	"callboard/internal/concurrent"
 	"callboard/subscribe/view"
 )
 
@@ -93,7 +93,7 @@ type functionIndex struct {
 }
 
 // indexed is set on first use, because the checks in the rows refer to it.
-var indexed atomic.Pointer[functionIndex]
+var indexed concurrent.Pointer[functionIndex]
 
 func allFunctions() *functionIndex {
 	if all := indexed.Load(); all != nil {

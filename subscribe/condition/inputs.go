@@ -1,11 +1,11 @@
 package condition
 
 import (
-	"sync/atomic"
-
 	"callboard/subscribe/view"
 
 	"github.com/expr-lang/expr/ast"
+
+	"callboard/internal/concurrent"
 )
 
 // inputs is a set of kinds of readings: the latest in the low half, the previous in the high.
@@ -32,7 +32,7 @@ type partial struct {
 type lazyTerms struct {
 	compiler *Compiler
 	root     part
-	terms    atomic.Pointer[Terms]
+	terms    concurrent.Pointer[Terms]
 }
 
 // Partial reports whether the condition can be true although an interface that it names

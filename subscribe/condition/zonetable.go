@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"callboard/internal/concurrent"
 	"callboard/subscribe/view"
 )
 
@@ -17,7 +18,7 @@ type zoneTable struct {
 
 // namedZone lets compiled programs follow changes to a zone.
 type namedZone struct {
-	polygon atomic.Pointer[zone]
+	polygon concurrent.Pointer[zone]
 	removed atomic.Bool
 	err     error // reported while it is removed
 }

@@ -6,7 +6,8 @@ import (
 	"math"
 	"slices"
 	"strings"
-	"sync/atomic"
+
+	"callboard/internal/concurrent"
 )
 
 // Member is a robot of a Fleet.
@@ -25,7 +26,7 @@ type Fleet struct {
 	Members []Member `wire:"1"` // sorted by name
 	Unheard string   `wire:"2"` // a broker that may have further robots; "" if there is none
 
-	summaries atomic.Pointer[map[Selection]*Summary]
+	summaries concurrent.Pointer[map[Selection]*Summary]
 }
 
 // Selection is an argument on the robots that match a pattern.

@@ -4,7 +4,8 @@ import (
 	"math"
 	"slices"
 	"strings"
-	"sync/atomic"
+
+	"callboard/internal/concurrent"
 )
 
 // Pose is a robot's place in a Frame.
@@ -40,11 +41,11 @@ type Frame struct {
 	IsResetting bool
 
 	grid   grid
-	counts atomic.Pointer[zoneCount]
-	groups atomic.Pointer[group]
-	alone  atomic.Pointer[Frame]
+	counts concurrent.Pointer[zoneCount]
+	groups concurrent.Pointer[group]
+	alone  concurrent.Pointer[Frame]
 
-	punctual atomic.Pointer[Frame]
+	punctual concurrent.Pointer[Frame]
 }
 
 // NewFrame indexes poses, which must be finite. It keeps the slices.

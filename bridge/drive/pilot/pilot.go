@@ -13,6 +13,7 @@ import (
 	"callboard/bridge/config"
 	"callboard/bridge/drive/motion"
 	"callboard/bridge/drive/planners"
+	"callboard/internal/concurrent"
 	"callboard/internal/repeats"
 	"callboard/internal/wake"
 	"callboard/player"
@@ -47,7 +48,7 @@ type Pilot struct {
 	armClocks        armClocks
 	hasBrakingJoints atomic.Bool // the machine needs each reading of an actarray
 
-	guides atomic.Pointer[planners.Set] // of the current connection
+	guides concurrent.Pointer[planners.Set] // of the current connection
 
 	// These belong to Run.
 	guiding    chan struct{}        // closed when the last operation on the guides has ended

@@ -3,11 +3,11 @@ package pilot
 import (
 	"math"
 	"slices"
-	"sync/atomic"
 	"time"
 
 	"callboard/bridge/drive/motion"
 	"callboard/bridge/robots/layout"
+	"callboard/internal/concurrent"
 	"callboard/player"
 	"callboard/player/client"
 )
@@ -41,7 +41,7 @@ const (
 
 // clockSpeed measures a simulation's clock after a timed motion has begun.
 type clockSpeed struct {
-	device atomic.Pointer[player.Addr] // that got the motion; nil: nothing is to be measured
+	device concurrent.Pointer[player.Addr] // that got the motion; nil: nothing is to be measured
 
 	// These belong to the caller of observe.
 	startedAt  time.Time // zero: the next reading starts a measurement

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 
 	"callboard/bridge/config"
+	"callboard/internal/concurrent"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/subscribe"
@@ -42,7 +43,7 @@ type Pool struct {
 	Bytes int64 // set before use
 
 	cutters, used atomic.Int64
-	latest        atomic.Pointer[sighting]
+	latest        concurrent.Pointer[sighting]
 }
 
 // Used returns the bytes that the cutters hold.

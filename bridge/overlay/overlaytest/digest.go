@@ -7,8 +7,9 @@ import (
 	"reflect"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"unsafe"
+
+	"callboard/internal/concurrent"
 )
 
 // digest is the hash of a trace (64 bits, a multiplication for each number and
@@ -49,7 +50,7 @@ type pointee struct {
 // pointees are those that have been made, by the first word of the interface,
 // which stands for its type. The map is replaced, not changed.
 var (
-	pointees     atomic.Pointer[map[unsafe.Pointer]*pointee]
+	pointees     concurrent.Pointer[map[unsafe.Pointer]*pointee]
 	makePointees sync.Mutex
 )
 

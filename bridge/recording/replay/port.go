@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"callboard/bridge/recording"
+	"callboard/internal/concurrent"
 	"callboard/player"
 	"callboard/player/checkpoint"
 	"callboard/player/iface"
@@ -44,10 +45,10 @@ type Port struct {
 	of       map[string][]string // devices by robot: "laser:0"
 	byKey    map[key]*device
 	pub      server.Publisher
-	time     atomic.Uint64             // bits of the newest message's time, in s
-	endedAt  atomic.Pointer[time.Time] // nil: it goes on
-	everOpen atomic.Bool               // since the replay began
-	missed   uint64                    // messages before it was; of Run
+	time     atomic.Uint64                 // bits of the newest message's time, in s
+	endedAt  concurrent.Pointer[time.Time] // nil: it goes on
+	everOpen atomic.Bool                   // since the replay began
+	missed   uint64                        // messages before it was; of Run
 }
 
 // key is a device on its port.

@@ -5,12 +5,12 @@ import (
 	"errors"
 	"io"
 	"math"
-	"sync/atomic"
 
 	"golang.org/x/sync/errgroup"
 
 	"callboard/bridge/recording"
 	"callboard/bridge/recording/query"
+	"callboard/internal/concurrent"
 	"callboard/internal/problem"
 	"callboard/player"
 )
@@ -27,7 +27,7 @@ type file struct {
 	byArrival bool    // it is merged by arrival time
 	ended     bool
 	pauses    recording.Pauses
-	blocks    atomic.Pointer[recording.Blocks]
+	blocks    concurrent.Pointer[recording.Blocks]
 	free      chan *block
 	order     chan *block // as they stand in the file
 	current   *block

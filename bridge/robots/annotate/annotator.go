@@ -13,6 +13,7 @@ import (
 	"callboard/bridge/config"
 	"callboard/bridge/drive/planners"
 	"callboard/bridge/robots/odometry"
+	"callboard/internal/concurrent"
 	"callboard/player"
 	"callboard/player/client"
 	"callboard/player/iface"
@@ -46,13 +47,13 @@ type Annotator struct {
 	log      *slog.Logger
 	ctx      context.Context // of Run
 	requests sync.WaitGroup
-	polls    sync.Map          // robot name → *poll, for its atomic fields
+	polls    concurrent.Map    // robot name → *poll, for its atomic fields
 	guesses  map[string]*guess // by robot
 	warned   map[string]bool   // the keys that warnUnused has logged
 
 	trial      trialState
-	placements sync.Map                  // robot name → *atomic.Uint32, the calls of Placed
-	verdicts   sync.Map                  // interface and index → *atomic.Pointer[bool]; see SetOldStall
+	placements concurrent.Map            // robot name → *atomic.Uint32, the calls of Placed
+	verdicts   concurrent.Map            // interface and index → *concurrent.Pointer[bool]; see SetOldStall
 	stalls     map[player.Addr]*oldStall // by interface and index
 	raw        []byte                    // the body of the message that follows
 

@@ -3,6 +3,7 @@ package annotate
 import (
 	"sync/atomic"
 
+	"callboard/internal/concurrent"
 	"callboard/player"
 	"callboard/player/iface"
 )
@@ -20,9 +21,9 @@ const (
 // oldStall decides whether a simulated base still reports a stall from before it was placed.
 // Stage clears the flag only when the robot moves. It has no clock.
 type oldStall struct {
-	placements *atomic.Uint32        // of its robot
-	seen       uint32                // of those
-	verdict    *atomic.Pointer[bool] // replaces isOld at the next reading, unless it holds nil
+	placements *atomic.Uint32            // of its robot
+	seen       uint32                    // of those
+	verdict    *concurrent.Pointer[bool] // replaces isOld at the next reading, unless it holds nil
 
 	isOld      bool
 	wasStalled bool
@@ -79,9 +80,9 @@ func (a *Annotator) placementsOf(robot string) *atomic.Uint32 {
 // It is safe for concurrent use.
 func (a *Annotator) SetOldStall(base player.Addr, isOld bool) { a.verdictOf(base).Store(&isOld) }
 
-func (a *Annotator) verdictOf(base player.Addr) *atomic.Pointer[bool] {
-	verdict, _ := a.verdicts.LoadOrStore(key(base), new(atomic.Pointer[bool]))
-	return verdict.(*atomic.Pointer[bool])
+func (a *Annotator) verdictOf(base player.Addr) *concurrent.Pointer[bool] {
+	verdict, _ := a.verdicts.LoadOrStore(key(base), new(concurrent.Pointer[bool]))
+	return verdict.(*concurrent.Pointer[bool])
 }
 
 // HasOldStall reports whether a stall was removed from a device's latest reading. Only the handler may call it.

@@ -4,6 +4,7 @@ import (
 	"math"
 	"sync/atomic"
 
+	"callboard/internal/concurrent"
 	"callboard/player"
 )
 
@@ -21,7 +22,7 @@ type Trial struct {
 
 // trialState is a server's Trial.
 type trialState struct {
-	wanted  atomic.Pointer[Trial]
+	wanted  concurrent.Pointer[Trial]
 	latest  atomic.Uint64 // the bits of the highest stamp of the simulation's clock
 	applied Trial
 }

@@ -9,13 +9,13 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"callboard/bridge/config"
 	"callboard/bridge/extensions/clip"
 	"callboard/bridge/extensions/clip/folder"
 	"callboard/bridge/recording"
+	"callboard/internal/concurrent"
 	"callboard/internal/lograte"
 	"callboard/internal/metric"
 	"callboard/internal/wake"
@@ -48,8 +48,8 @@ type Config struct {
 // for the disk. The buffers and the clips that wait each have half of Config.Memory.
 type Writer struct {
 	config Config
-	log    *lograte.Log                  // for what can happen with each clip
-	rules  atomic.Pointer[[]config.Rule] // those that record
+	log    *lograte.Log                      // for what can happen with each clip
+	rules  concurrent.Pointer[[]config.Rule] // those that record
 	pool   clip.Pool
 	store  folder.Store
 	wake   chan struct{} // holds one

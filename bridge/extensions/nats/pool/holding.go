@@ -5,10 +5,10 @@ import (
 	"errors"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"callboard/bridge/extensions/nats/natsconn"
+	"callboard/internal/concurrent"
 	"callboard/internal/deadline"
 )
 
@@ -33,7 +33,7 @@ type Holding struct {
 	member  *Member
 	key     string
 	writing sync.Mutex
-	lost    atomic.Pointer[claim] // that has replaced this one
+	lost    concurrent.Pointer[claim] // that has replaced this one
 
 	mu    sync.Mutex
 	debts map[string]debt // by the key of their claim

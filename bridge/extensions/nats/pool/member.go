@@ -23,6 +23,8 @@ import (
 
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
+
+	"callboard/internal/concurrent"
 )
 
 const (
@@ -66,14 +68,14 @@ type Member struct {
 	own    map[string]bool // addresses and robots' names of Config.Own
 	beaten atomic.Uint64   // revision of its last beat
 
-	nextOwn atomic.Pointer[map[string]bool] // replaces own; nil if that is current
+	nextOwn concurrent.Pointer[map[string]bool] // replaces own; nil if that is current
 
-	holdings  sync.Map                 // robot → *Holding
-	steady    atomic.Pointer[sentBeat] // the last beat that closely followed another
-	confirmed atomic.Pointer[sentBeat] // the last of those at which the holdings were checked
-	checked   uint64                   // board.edited at that check
+	holdings  concurrent.Map               // robot → *Holding
+	steady    concurrent.Pointer[sentBeat] // the last beat that closely followed another
+	confirmed concurrent.Pointer[sentBeat] // the last of those at which the holdings were checked
+	checked   uint64                       // board.edited at that check
 
-	bucket  atomic.Pointer[Bucket] // of the current connection
+	bucket  concurrent.Pointer[Bucket] // of the current connection
 	board   *Board
 	written uint64 // revision of its last claim: an older board would have it claim too much
 	pulse   pulse

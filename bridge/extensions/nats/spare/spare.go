@@ -7,7 +7,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync/atomic"
 	"time"
 
 	"callboard/bridge/clientapi/gate"
@@ -19,6 +18,8 @@ import (
 	"callboard/bridge/robots"
 
 	"golang.org/x/sync/errgroup"
+
+	"callboard/internal/concurrent"
 )
 
 // candidate implements extensions.Role.
@@ -27,8 +28,8 @@ type candidate struct {
 	gate   *gate.Gate
 	stream *natsstore.Stream
 
-	next extensions.Broker              // restores, and is to be started
-	term atomic.Pointer[natsstore.Term] // the latest in which it has served
+	next extensions.Broker                  // restores, and is to be started
+	term concurrent.Pointer[natsstore.Term] // the latest in which it has served
 
 	unstoredHolds []robots.StoredHold // of its last term
 	orders        holds.State         // likewise

@@ -15,12 +15,12 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"callboard/bridge/clientapi"
 	"callboard/bridge/extensions/ros/messages"
 	"callboard/bridge/robots"
+	"callboard/internal/concurrent"
 	"callboard/player"
 	"callboard/player/floorplan"
 	"callboard/subscribe/protocol"
@@ -45,7 +45,7 @@ type Config struct {
 type Graph struct {
 	config   Config
 	log      *slog.Logger
-	snapshot atomic.Pointer[Snapshot]
+	snapshot concurrent.Pointer[Snapshot]
 	shared   shared
 	started  messages.Stamp
 	clock    simClock

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/gorilla/websocket"
+
+	"callboard/internal/concurrent"
 )
 
 const (
@@ -69,11 +71,11 @@ type Conn struct {
 	writing sync.Mutex
 	frame   []byte // guarded by writing
 
-	failure   atomic.Pointer[error] // why this side has closed the socket
-	answered  atomic.Int64          // when the latest answered ping was sent, since opened
-	lateUntil atomic.Int64          // since opened
-	quickest  atomic.Int64          // of the round trips; 0 before the first
-	pingDue   chan struct{}         // holds one
+	failure   concurrent.Pointer[error] // why this side has closed the socket
+	answered  atomic.Int64              // when the latest answered ping was sent, since opened
+	lateUntil atomic.Int64              // since opened
+	quickest  atomic.Int64              // of the round trips; 0 before the first
+	pingDue   chan struct{}             // holds one
 	meter     meter
 
 	mu            sync.Mutex

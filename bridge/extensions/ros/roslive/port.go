@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"callboard/bridge/extensions/ros/toplayer"
+	"callboard/internal/concurrent"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/server"
@@ -36,7 +37,7 @@ type port struct {
 	descriptions map[uint16]*player.Topic // as the server has them, with their definitions
 	unreadable   map[uint16]string        // see link.unreadableTypes
 
-	geometries atomic.Pointer[map[player.Addr]*player.Geometry]
+	geometries concurrent.Pointer[map[player.Addr]*player.Geometry]
 	offset     atomic.Uint64 // bits of the s from the link's start to the time of the readings
 	// hasOtherClock says that the stamps are unrelated to the bridge's clock, as in a simulation that it does not relay.
 	hasOtherClock atomic.Bool

@@ -23,6 +23,8 @@ import (
 	"callboard/internal/metric"
 
 	"golang.org/x/sync/errgroup"
+
+	"callboard/internal/concurrent"
 )
 
 // Config is what one side is made of.
@@ -90,9 +92,9 @@ type Pair struct {
 	key     *keyFile
 	witness queue // messages for the witness
 	wrong   chan error
-	lines   [2]atomic.Pointer[line] // changed under mu
-	turn    atomic.Int64            // see turned
-	misfit  atomic.Value            // string: why the other side was last refused
+	lines   [2]concurrent.Pointer[line] // changed under mu
+	turn    atomic.Int64                // see turned
+	misfit  atomic.Value                // string: why the other side was last refused
 
 	mu          sync.Mutex // guards what follows, and the order of what is carried out
 	m           *standby.Machine

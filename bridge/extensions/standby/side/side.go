@@ -24,6 +24,8 @@ import (
 	"callboard/subscribe/protocol"
 
 	"golang.org/x/sync/errgroup"
+
+	"callboard/internal/concurrent"
 )
 
 // side is a broker that is one side of a pair. It is the pair's Role: what the
@@ -51,10 +53,10 @@ type side struct {
 
 	isLeaving atomic.Bool // this side has been asked to stop
 
-	activeLimits atomic.Pointer[string] // see shadow.Limits; nil: not known
+	activeLimits concurrent.Pointer[string] // see shadow.Limits; nil: not known
 
-	addressResult atomic.Pointer[error] // of the last attempt to hold the virtual address; nil: none since becoming active
-	commandResult atomic.Pointer[error] // of standby.on_active; nil unless it failed since becoming active
+	addressResult concurrent.Pointer[error] // of the last attempt to hold the virtual address; nil: none since becoming active
+	commandResult concurrent.Pointer[error] // of standby.on_active; nil unless it failed since becoming active
 }
 
 // New returns one side of a pair: not active, with what its store has.

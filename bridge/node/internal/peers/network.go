@@ -14,6 +14,7 @@ import (
 	"callboard/bridge/overlay"
 	"callboard/bridge/overlay/api"
 	"callboard/internal/clock"
+	"callboard/internal/concurrent"
 )
 
 // Config is what a Network needs of the broker.
@@ -40,10 +41,10 @@ type Network struct {
 	Links      Links           // nil: none
 	IsLocal    func(robot string) bool
 
-	names sync.Map // robot → *api.RobotRefused: names that another broker has too
+	names concurrent.Map // robot → *api.RobotRefused: names that another broker has too
 
 	handlers  []handler
-	calls     sync.Map // number → chan *api.Answered
+	calls     concurrent.Map // number → chan *api.Answered
 	lastCall  atomic.Uint64
 	answering atomic.Int64 // questions of other brokers
 }

@@ -5,12 +5,12 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots"
+	"callboard/internal/concurrent"
 	"callboard/internal/wake"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
@@ -34,8 +34,8 @@ type Config struct {
 // Warner warns the clients of one broker.
 type Warner struct {
 	Config
-	odometryAt atomic.Pointer[time.Time] // see LearnPlacements
-	recheck    chan struct{}             // holds one: see Run
+	odometryAt concurrent.Pointer[time.Time] // see LearnPlacements
+	recheck    chan struct{}                 // holds one: see Run
 }
 
 // New returns a Warner.

@@ -8,10 +8,10 @@ import (
 	"net"
 	"os"
 	"path/filepath"
-	"sync/atomic"
 	"time"
 
 	"callboard/bridge/benchtest"
+	"callboard/internal/concurrent"
 	"callboard/internal/tempdir"
 	"callboard/player"
 	"callboard/player/iface"
@@ -132,7 +132,7 @@ func (b *spreadBroker) measure(ctx context.Context, v Values, all *measured, rep
 // directListener lets one thread write the readings of all robots, which costs the sender little.
 type directListener struct {
 	net.Listener
-	newest atomic.Pointer[net.Conn]
+	newest concurrent.Pointer[net.Conn]
 }
 
 func (l *directListener) Accept() (net.Conn, error) {

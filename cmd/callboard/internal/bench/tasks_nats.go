@@ -15,6 +15,8 @@ import (
 
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
+
+	"callboard/internal/concurrent"
 )
 
 const (
@@ -151,7 +153,7 @@ type jetStreamTasks struct {
 	js            jetstream.JetStream
 	inbox         string
 	last          atomic.Uint64
-	waiting       sync.Map // subject → chan []byte
+	waiting       concurrent.Map // subject → chan []byte
 	consuming     jetstream.ConsumeContext
 	mu            sync.Mutex
 	served        [][]byte

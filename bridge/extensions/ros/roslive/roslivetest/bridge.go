@@ -10,13 +10,14 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
 	"callboard/player/playertest"
 
 	"github.com/gorilla/websocket"
+
+	"callboard/internal/concurrent"
 )
 
 // Config describes a Bridge. The zero value is a ROS 1 bridge with the default capabilities.
@@ -53,7 +54,7 @@ type Bridge struct {
 	Server *httptest.Server
 	config Config
 
-	stallEnd atomic.Pointer[chan struct{}] // closed when the latest Stall ends
+	stallEnd concurrent.Pointer[chan struct{}] // closed when the latest Stall ends
 
 	mu       sync.Mutex
 	clients  map[*client]bool

@@ -19,6 +19,8 @@ import (
 	"callboard/subscribe/protocol"
 
 	"github.com/urfave/cli/v2"
+
+	"callboard/internal/concurrent"
 )
 
 // Watch returns the watch command.
@@ -225,7 +227,7 @@ const again = 500 * time.Millisecond
 // which is for nobody unknown. From then on only brokers count that the network
 // has named.
 func (w *watcher) dial(ctx context.Context) (*callboard.Client, error) {
-	var named atomic.Pointer[callboard.Client]
+	var named concurrent.Pointer[callboard.Client]
 	listen := w.env.BeaconListener(w.where)
 	w.config.Heard = func(ctx context.Context, report func(id, url string)) {
 		listen(ctx, func(id, url string) {

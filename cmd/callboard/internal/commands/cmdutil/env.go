@@ -9,12 +9,13 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"sync"
 	"sync/atomic"
 
 	"callboard/cmd/callboard/internal/scenarios/scenario"
 
 	"github.com/urfave/cli/v2"
+
+	"callboard/internal/concurrent"
 )
 
 // Env is one run of the binary: what it reads, where it writes and logs.
@@ -29,10 +30,10 @@ type Env struct {
 
 	Reading atomic.Bool // it only reads: it may end at once
 	Reloads atomic.Bool // the command handles SIGHUP itself
-	drain   atomic.Pointer[drain]
+	drain   concurrent.Pointer[drain]
 
 	Scenarios scenario.Cache
-	warned    sync.Map // of the warnings that Fresh has returned
+	warned    concurrent.Map // of the warnings that Fresh has returned
 }
 
 // Action binds a subcommand's function to the environment, for Command.Run.

@@ -8,7 +8,6 @@ import (
 	"os"
 	"reflect"
 	"strings"
-	"sync/atomic"
 
 	"callboard/bridge"
 	"callboard/bridge/config"
@@ -18,6 +17,8 @@ import (
 	"callboard/cmd/callboard/internal/scenarios/worldmap"
 
 	"github.com/urfave/cli/v2"
+
+	"callboard/internal/concurrent"
 )
 
 // reloader rereads the configuration of serve.
@@ -25,7 +26,7 @@ type reloader struct {
 	env    *cmdutil.Env
 	flags  *cli.Context
 	logger *slog.Logger
-	plans  atomic.Pointer[worldmap.Plans]
+	plans  concurrent.Pointer[worldmap.Plans]
 }
 
 func (r *reloader) plan(world string) ([]byte, bool) { return r.plans.Load().Of(world) }

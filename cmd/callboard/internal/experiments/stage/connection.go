@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"callboard/bridge/robots/annotate"
+	"callboard/internal/concurrent"
 	"callboard/player"
 	"callboard/player/client"
 	"callboard/player/iface"
@@ -26,8 +27,8 @@ type device struct {
 	robot       int    // an index in World.Robots, or -1
 	isSimulated bool   // by Stage's own driver, so its stamps are Stage's clock
 
-	described atomic.Pointer[player.Device] // nil unless the connection has opened it by itself
-	isDormant atomic.Bool                   // it is described, but opens only for a Player program
+	described concurrent.Pointer[player.Device] // nil unless the connection has opened it by itself
+	isDormant atomic.Bool                       // it is described, but opens only for a Player program
 }
 
 func bare(a player.Addr) player.Addr { return player.Addr{Interf: a.Interf, Index: a.Index} }

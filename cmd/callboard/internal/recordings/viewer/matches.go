@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"callboard/internal/concurrent"
 	"callboard/subscribe/protocol"
 )
 
@@ -100,7 +101,7 @@ func (s *notificationSearch) findExcerpt(ctx context.Context, at, until float64)
 		return nil, err
 	}
 	e := &excerpt{Earlier: map[string]*earlierMatches{}, Until: until, at: at}
-	var end atomic.Pointer[float64] // e.Until, for the other goroutines
+	var end concurrent.Pointer[float64] // e.Until, for the other goroutines
 	end.Store(&until)
 	s.until = func() float64 { return *end.Load() }
 	var changes changeFilter

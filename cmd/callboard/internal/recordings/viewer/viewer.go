@@ -8,7 +8,6 @@ import (
 	"encoding/json"
 	"math"
 	"strconv"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -18,6 +17,7 @@ import (
 	"callboard/bridge/recording/search"
 	"callboard/cmd/callboard/internal/recordings/runs"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
+	"callboard/internal/concurrent"
 	"callboard/player"
 	"callboard/subscribe/protocol"
 )
@@ -36,13 +36,13 @@ type Viewer struct {
 	// Failure is shown by the web UI. Set it before the viewer is served; nil: none.
 	Failure *Failure
 
-	id        string        // see state
-	turn      chan struct{} // held while plots or paths are computed, which bounds their memory
-	running   sync.Map      // the keys are the searches in progress
-	traced    []robotPath   // nil until computed; guarded by turn
-	dividing  chan struct{} // held while the trials are found
-	trials    []runs.Run    // nil until found; guarded by dividing
-	undivided []runs.Run    // that have the trials; immutable once those are found
+	id        string         // see state
+	turn      chan struct{}  // held while plots or paths are computed, which bounds their memory
+	running   concurrent.Map // the keys are the searches in progress
+	traced    []robotPath    // nil until computed; guarded by turn
+	dividing  chan struct{}  // held while the trials are found
+	trials    []runs.Run     // nil until found; guarded by dividing
+	undivided []runs.Run     // that have the trials; immutable once those are found
 	replay    *replay.Replay
 	sources   []replay.Source
 	scenario  *scenario.Scenario

@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"callboard/bridge/config"
+	"callboard/internal/concurrent"
 	"callboard/internal/problem"
 	"callboard/sim/worldfile"
 )
@@ -13,7 +14,7 @@ import (
 // Cache keeps the files that Resolve has read. Without it, a configuration in a pipe
 // would be empty the second time. The zero value is ready, and safe for concurrent use.
 type Cache struct {
-	worlds, configurations sync.Map // file name → function that reads it once
+	worlds, configurations concurrent.Map // file name → function that reads it once
 }
 
 func (c *Cache) world(name string) (*worldfile.World, problem.List) {
@@ -39,7 +40,7 @@ func (c *Cache) configuration(files Files, flags func(*config.Config)) (*config.
 	return &own, problems
 }
 
-func once[T any](kept *sync.Map, name string, read func() (T, problem.List)) (T, problem.List) {
+func once[T any](kept *concurrent.Map, name string, read func() (T, problem.List)) (T, problem.List) {
 	first, _ := kept.LoadOrStore(name, sync.OnceValues(read))
 	value, problems := first.(func() (T, problem.List))()
 	return value, slices.Clone(problems)

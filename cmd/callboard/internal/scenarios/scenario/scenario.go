@@ -11,11 +11,11 @@ import (
 	"reflect"
 	"slices"
 	"strings"
-	"sync"
 
 	"callboard/bridge/config"
 	"callboard/bridge/recording"
 	"callboard/cmd/callboard/internal/scenarios/bundled"
+	"callboard/internal/concurrent"
 	"callboard/internal/problem"
 	"callboard/player"
 	"callboard/sim/worldfile"
@@ -68,7 +68,7 @@ type Scenario struct {
 	logStarts     map[string]*config.Start // see addLogStarts; by the robots' new names
 	renamed       map[string]recordedRobot
 	inherited     map[string]config.Robot // the recordings' settings, by the robots' new names
-	robots        sync.Map                // name → config.Robot
+	robots        concurrent.Map          // name → config.Robot
 }
 
 // recordedRobot is a robot as its recording knows it.
