@@ -113,7 +113,7 @@ func (m *Matcher) AdmitArguments(next *Subscription, pending []condition.Argumen
 	}
 	var taken []*argument
 	if d := m.snapshot.Load().demand; d != nil {
-		taken = slices.Clip(d.arguments.values())
+		taken = slices.Clip(countedValues(d.arguments))
 	}
 	for _, a := range pending {
 		if !hasArgument(taken, a) {
@@ -160,7 +160,7 @@ func (m *Matcher) ShareValues(arguments []condition.Argument) {
 	var old []*argument
 	sharing := m.sharing.Load()
 	if sharing != nil {
-		old = sharing.arguments.values()
+		old = countedValues(sharing.arguments)
 	}
 	next := new(demand)
 	for _, wanted := range arguments {
@@ -169,12 +169,12 @@ func (m *Matcher) ShareValues(arguments []condition.Argument) {
 		}
 		i := slices.IndexFunc(old, func(a *argument) bool { return a.Argument == wanted && a.failure == "" })
 		if i >= 0 {
-			next.arguments = next.arguments.add(old[i].id, old[i], 1)
+			next.arguments = withUses(next.arguments, old[i].id, old[i], 1)
 		} else {
-			next.arguments = next.arguments.add(wanted.ID(), m.compileArgument(wanted), 1)
+			next.arguments = withUses(next.arguments, wanted.ID(), m.compileArgument(wanted), 1)
 		}
 	}
-	if sharing == nil || !slices.Equal(old, next.arguments.values()) {
+	if sharing == nil || !slices.Equal(old, countedValues(next.arguments)) {
 		m.sharing.Store(next)
 	}
 }
@@ -188,8 +188,8 @@ type countedValue[T any] struct {
 	uses  int
 }
 
-// add returns the list with n more uses of a value.
-func (c counted[T]) add(id uint64, value T, n int) counted[T] {
+// withUses returns the list with n more uses of a value.
+func withUses[T any](c counted[T], id uint64, value T, n int) counted[T] {
 	i := slices.IndexFunc(c, func(v countedValue[T]) bool { return v.id == id })
 	if i < 0 {
 		return append(slices.Clip(c), countedValue[T]{id, value, n})
@@ -202,7 +202,7 @@ func (c counted[T]) add(id uint64, value T, n int) counted[T] {
 	return next
 }
 
-func (c counted[T]) values() (all []T) {
+func countedValues[T any](c counted[T]) (all []T) {
 	for _, v := range c {
 		all = append(all, v.value)
 	}

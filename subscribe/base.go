@@ -38,7 +38,7 @@ func (s *Session) findInPasses(a *view.Arrival) {
 func (s *Session) beginPass(pass int, a *view.Arrival) {
 	s.eval.see(a)
 	s.reading++
-	s.eval.results.begin()
+	beginPass(&s.eval.results)
 	s.pass, s.unplaced = pass, false
 	if p := a.Now.Position; p != nil {
 		_, placed := p.World()

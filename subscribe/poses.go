@@ -62,10 +62,10 @@ func (d *demand) add(sub *Subscription, n int) *demand {
 		return nil
 	}
 	for _, a := range sub.arguments {
-		next.arguments = next.arguments.add(a.id, a, n)
+		next.arguments = withUses(next.arguments, a.id, a, n)
 	}
 	for _, call := range sub.program.FleetCalls() {
-		next.calls = next.calls.add(call.Key(), call, n)
+		next.calls = withUses(next.calls, call.Key(), call, n)
 	}
 	kinds := readAtTicks(sub.program)
 	if !sub.OnTicks() {
@@ -138,7 +138,7 @@ func (s *Session) followDemand(sharing *demand) {
 	var wanted []*argument
 	for _, of := range []*demand{sharing, d} {
 		if of != nil && !s.config.OnlyTicks {
-			wanted = mergeArguments(wanted, of.arguments.values())
+			wanted = mergeArguments(wanted, countedValues(of.arguments))
 		}
 	}
 	if d != nil && len(s.index.byKind[view.KindNearest]) == 0 && d.selectOnly == 0 {

@@ -14,13 +14,13 @@ type cell[V any] struct {
 	value        V
 }
 
-// begin begins a pass.
-func (t *table[V]) begin() { t.pass, t.used = t.pass+1, 0 }
+// beginPass begins a pass.
+func beginPass[V any](t *table[V]) { t.pass, t.used = t.pass+1, 0 }
 
-// at returns the place of a number's value, and whether it had one.
-func (t *table[V]) at(number uint64) (v *V, had bool) {
+// entryOf returns the place of a number's value, and whether it had one.
+func entryOf[V any](t *table[V], number uint64) (v *V, had bool) {
 	if 2*t.used >= len(t.cells) {
-		t.grow()
+		growTable(t)
 	}
 	mask := uint64(len(t.cells) - 1)
 	for i := number * 0x9e3779b97f4a7c15 >> 32 & mask; ; i = (i + 1) & mask {
@@ -36,12 +36,12 @@ func (t *table[V]) at(number uint64) (v *V, had bool) {
 	}
 }
 
-func (t *table[V]) grow() {
+func growTable[V any](t *table[V]) {
 	old := t.cells
 	t.cells, t.used = make([]cell[V], max(16, 2*len(old))), 0
 	for i := range old {
 		if c := &old[i]; c.pass == t.pass {
-			v, _ := t.at(c.number)
+			v, _ := entryOf(t, c.number)
 			*v = c.value
 		}
 	}

@@ -2,8 +2,6 @@ package mcap
 
 import (
 	"hash/crc32"
-
-	"github.com/klauspost/compress/zstd"
 )
 
 // Compressions of a chunk.
@@ -58,7 +56,7 @@ func (c *chunk) reset() {
 
 // appendTo appends the chunk's record and those of its message indexes. at is
 // the place in the file that it will have.
-func (c *chunk) appendTo(b []byte, at uint64, encoder *zstd.Encoder) ([]byte, ChunkIndex) {
+func (c *chunk) appendTo(b []byte, at uint64, encoder zstdEncoder) ([]byte, ChunkIndex) {
 	x := ChunkIndex{StartTime: c.start, EndTime: c.end, Offset: at, UncompressedSize: uint64(len(c.records)), MessageIndexes: map[uint16]uint64{}}
 	if encoder != nil {
 		x.Compression = Zstd

@@ -37,10 +37,16 @@ func (c *cursor) packed() packed {
 	return p
 }
 
+// ZstdDecoder is a *zstd.Decoder. With that type in a field, each package that reaches the struct would compile its generic parts.
+type ZstdDecoder interface {
+	DecodeAll(input, dst []byte) ([]byte, error)
+	Close()
+}
+
 // unpacker unpacks chunks, again and again into the same memory.
 type unpacker struct {
 	allowance int // see Selection.ChunkAllowance
-	decoder   *zstd.Decoder
+	decoder   ZstdDecoder
 	buf       []byte
 }
 
@@ -87,11 +93,11 @@ func (u *unpacker) zstd(p *packed) ([]byte, error) {
 		return nil, fmt.Errorf("its header declares %d bytes, expected %d", h.FrameContentSize, p.size)
 	}
 	if u.decoder == nil {
-		var err error
-		u.decoder, err = zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxMemory(maxChunk), zstd.WithDecodeAllCapLimit(true))
+		decoder, err := zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxMemory(maxChunk), zstd.WithDecodeAllCapLimit(true))
 		if err != nil {
 			return nil, err
 		}
+		u.decoder = decoder
 	}
 	u.grow(p.size)
 	return u.decoder.DecodeAll(p.records, u.buf[:0:p.size])

@@ -36,7 +36,7 @@ type WriterConfig struct {
 type Writer struct {
 	w         io.Writer
 	size      int // of a chunk
-	encoder   *zstd.Encoder
+	encoder   zstdEncoder
 	at        uint64 // bytes written
 	unpacked  uint64 // bytes of the records in chunks that are written
 	crc       uint32 // of them
@@ -312,4 +312,10 @@ func (w *Writer) summary(b []byte) []byte {
 	b = appendU64(appendU64(appendU64(b, footerSize), w.at), offsetsAt)
 	b = binary.LittleEndian.AppendUint32(b, crc32.ChecksumIEEE(b))
 	return append(b, Magic...)
+}
+
+// zstdEncoder is a *zstd.Encoder. With that type in a field, each package that reaches a Writer would compile its generic parts.
+type zstdEncoder interface {
+	EncodeAll(src, dst []byte) []byte
+	Close() error
 }

@@ -135,7 +135,7 @@ func (d *Decoder) name() string {
 	switch d.peek() & 0xe0 {
 	case cborhead.Uint:
 		n := d.head(cborhead.Uint, "the number of a name")
-		name, ok := d.texts.get(n)
+		name, ok := nameOf(&d.texts, n)
 		if !ok {
 			d.fail("name number %d was not defined", n)
 		}
@@ -148,7 +148,7 @@ func (d *Decoder) name() string {
 		if len(name) > maxName {
 			d.fail("a name of %d bytes; expected up to %d", len(name), maxName)
 		}
-		if d.err == nil && !d.texts.put(n, name) {
+		if d.err == nil && !putName(&d.texts, n, name) {
 			d.fail("a name gets the number %d; expected up to %d", n, min(len(d.texts.known), d.texts.limit-1))
 		}
 		return name
@@ -176,7 +176,7 @@ func (d *Decoder) plainName() string {
 func (d *Decoder) key(k *api.Key) {
 	if d.peek()&0xe0 == cborhead.Uint {
 		n := d.head(cborhead.Uint, "the number of a key")
-		known, ok := d.keys.get(n)
+		known, ok := nameOf(&d.keys, n)
 		if !ok {
 			d.fail("key number %d was not defined", n)
 		}
@@ -190,7 +190,7 @@ func (d *Decoder) key(k *api.Key) {
 	k.Session = api.Session(d.epoch())
 	k.Source = api.BrokerID(d.name())
 	k.Stamp = api.Stamp(d.int(64))
-	if d.err == nil && !d.keys.put(n, *k) {
+	if d.err == nil && !putName(&d.keys, n, *k) {
 		d.fail("a key gets the number %d; expected up to %d", n, min(len(d.keys.known), d.keys.limit-1))
 	}
 }
@@ -198,7 +198,7 @@ func (d *Decoder) key(k *api.Key) {
 func (d *Decoder) epoch() api.Epoch {
 	if d.peek()&0xe0 == cborhead.Uint {
 		n := d.head(cborhead.Uint, "the number of an epoch")
-		known, ok := d.epochs.get(n)
+		known, ok := nameOf(&d.epochs, n)
 		if !ok {
 			d.fail("epoch number %d was not defined", n)
 		}
@@ -210,7 +210,7 @@ func (d *Decoder) epoch() api.Epoch {
 	epoch := api.Epoch{Attachment: d.head(cborhead.Uint, "an attachment")}
 	epoch.Edge = api.BrokerID(d.name())
 	epoch.Revision = d.head(cborhead.Uint, "a revision")
-	if d.err == nil && !d.epochs.put(n, epoch) {
+	if d.err == nil && !putName(&d.epochs, n, epoch) {
 		d.fail("an epoch gets the number %d; expected up to %d", n, min(len(d.epochs.known), d.epochs.limit-1))
 	}
 	return epoch

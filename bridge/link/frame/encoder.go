@@ -90,7 +90,7 @@ func (e *Encoder) name(s string) {
 		e.b = cborhead.AppendText(e.b, s)
 		return
 	}
-	n, known := e.texts.number(s)
+	n, known := numberOf(e.texts, s)
 	if known {
 		e.b = cborhead.AppendHead(e.b, cborhead.Uint, uint64(n))
 		return
@@ -101,7 +101,7 @@ func (e *Encoder) name(s string) {
 
 // key writes a key's number, or number and key.
 func (e *Encoder) key(k *api.Key) {
-	n, known := e.keys.number(*k)
+	n, known := numberOf(e.keys, *k)
 	if known {
 		e.b = cborhead.AppendHead(e.b, cborhead.Uint, uint64(n))
 		return
@@ -115,7 +115,7 @@ func (e *Encoder) key(k *api.Key) {
 
 // epoch writes an epoch's number, or number and epoch.
 func (e *Encoder) epoch(epoch api.Epoch) {
-	n, known := e.epochs.number(epoch)
+	n, known := numberOf(e.epochs, epoch)
 	if known {
 		e.b = cborhead.AppendHead(e.b, cborhead.Uint, uint64(n))
 		return

@@ -270,12 +270,12 @@ func TestNumbersAreUsedAgain(t *testing.T) {
 	table := newNumbers[string](3)
 	told := names[string]{limit: 3}
 	use := func(name string) bool {
-		n, known := table.number(name)
+		n, known := numberOf(table, name)
 		if known {
-			if got, ok := told.get(uint64(n)); !ok || got != name {
+			if got, ok := nameOf(&told, uint64(n)); !ok || got != name {
 				t.Errorf("%s has the number %d, which is %q to the receiver", name, n, got)
 			}
-		} else if !told.put(uint64(n), name) {
+		} else if !putName(&told, uint64(n), name) {
 			t.Errorf("%s: the receiver refuses the number %d", name, n)
 		}
 		return known

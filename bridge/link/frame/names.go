@@ -27,8 +27,8 @@ func newNumbers[T comparable](limit int) *numbers[T] {
 	return &numbers[T]{byName: map[T]uint32{}, limit: limit}
 }
 
-// number returns a name's number, and whether the receiver knows it already.
-func (t *numbers[T]) number(name T) (n uint32, known bool) {
+// numberOf returns a name's number, and whether the receiver knows it already.
+func numberOf[T comparable](t *numbers[T], name T) (n uint32, known bool) {
 	if n = t.last; len(t.names) > 0 && t.names[n] == name {
 		t.used[n] = true
 		return n, true
@@ -62,8 +62,8 @@ type names[T any] struct {
 	limit int
 }
 
-// put remembers a name. It reports whether the number can be used.
-func (t *names[T]) put(n uint64, name T) bool {
+// putName remembers a name. It reports whether the number can be used.
+func putName[T any](t *names[T], n uint64, name T) bool {
 	switch {
 	case n < uint64(len(t.known)):
 		t.known[n] = name
@@ -75,7 +75,7 @@ func (t *names[T]) put(n uint64, name T) bool {
 	return true
 }
 
-func (t *names[T]) get(n uint64) (name T, ok bool) {
+func nameOf[T any](t *names[T], n uint64) (name T, ok bool) {
 	if n >= uint64(len(t.known)) {
 		return name, false
 	}

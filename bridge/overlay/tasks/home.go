@@ -29,7 +29,7 @@ type taskHome struct {
 	draining []*taskQueue
 	tombs    taskqueue.Tombstones
 	barred   bars
-	timers   taskqueue.Timers[*task]
+	timers   taskqueue.Timers
 
 	last  uint64 // number that was given
 	bytes int64  // of bodies and answers
@@ -367,7 +367,8 @@ func (h *taskHome) executed(in *api.Executed) {
 // enough.
 func (h *taskHome) expire() {
 	for h.timers.Len() > 0 && h.timers.Next() <= h.Now() {
-		at, t := h.timers.Take()
+		at, due := h.timers.Take()
+		t := due.(*task)
 		switch {
 		case t.gone:
 		case t.answer != nil:

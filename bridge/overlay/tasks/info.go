@@ -23,7 +23,7 @@ func (t *Tasks) Queues() []api.QueueInfo {
 				i.Away++
 			}
 		}
-		if t := q.Oldest(); t != nil {
+		if t, waits := q.Oldest().(*task); waits {
 			i.Oldest = api.Duration(h.Now() - t.accepted)
 		}
 		all = append(all, i)

@@ -16,7 +16,7 @@ type taskQueue struct {
 	over     bool // it has ended: what servers still have is taken
 	limits   api.QueueConfig
 
-	taskqueue.Queue[*task]
+	taskqueue.Queue
 
 	servers         taskServers
 	inHand          int // tasks that servers have

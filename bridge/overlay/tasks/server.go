@@ -101,7 +101,7 @@ func (h *taskHome) pump(q *taskQueue) {
 		if s == nil {
 			return
 		}
-		h.assign(q.Take(), s)
+		h.assign(q.Take().(*task), s)
 	}
 }
 
@@ -402,8 +402,8 @@ func (h *taskHome) end(q *taskQueue, why string) {
 		delete(h.queues, q.name)
 		h.directory.changed()
 	}
-	for t := q.Oldest(); t != nil; t = q.Oldest() {
-		h.finish(t, outcome{code: protocol.Unavailable, message: fmt.Sprintf("the queue %q has ended: %s", api.Clip(q.name), why)})
+	for q.Len() > 0 {
+		h.finish(q.Oldest().(*task), outcome{code: protocol.Unavailable, message: fmt.Sprintf("the queue %q has ended: %s", api.Clip(q.name), why)})
 	}
 }
 
@@ -455,7 +455,7 @@ func (h *taskHome) commandQueue(robot, client string) *taskQueue {
 // pumpCommands has the next command carried out. That it is about to be is recorded.
 func (h *taskHome) pumpCommands(q *taskQueue) {
 	if q.running == nil && q.Len() > 0 {
-		t := q.Take()
+		t := q.Take().(*task)
 		q.running = t
 		h.Record(&api.TaskHeldRecord{Number: t.number, Server: string(h.Config.ID)})
 		h.Put(&api.Execute{Task: t.number, Client: t.key.client, Robot: q.robot, Body: t.body, Left: api.Duration(max(0, t.until-h.Now()))})

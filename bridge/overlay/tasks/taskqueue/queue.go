@@ -9,7 +9,6 @@ import (
 
 // Task is a pointer to a struct that embeds Entry.
 type Task interface {
-	comparable
 	Number() uint64 // increases in order of acceptance
 	Size() int      // in bytes; constant while the task is queued
 	Gone() bool     // whether the task was deleted, so that its deadlines can be dropped
@@ -19,7 +18,6 @@ type Task interface {
 // Entry is the state that a Queue keeps in each task.
 type Entry struct{ waits bool }
 
-//lint:ignore U1000 called through a type parameter, which staticcheck does not follow
 func (e *Entry) entry() *Entry { return e }
 
 // Queued reports whether the task is waiting in a queue.
@@ -27,22 +25,22 @@ func (e *Entry) Queued() bool { return e.waits }
 
 // Queue holds waiting tasks. Requeued tasks come before new ones, and each group is
 // ordered by number. The zero value is empty.
-type Queue[T Task] struct {
-	fresh   []T // some of which may not wait any more
-	first   int // of fresh
-	back    []T // that have come back; the next one last
+type Queue struct {
+	fresh   []Task // some of which may not wait any more
+	first   int    // of fresh
+	back    []Task // that have come back; the next one last
 	waiting int
 	bytes   int // of the bodies that wait
 }
 
 // Len returns the number of waiting tasks.
-func (q *Queue[T]) Len() int { return q.waiting }
+func (q *Queue) Len() int { return q.waiting }
 
 // Bytes returns the total size of the waiting tasks.
-func (q *Queue[T]) Bytes() int { return q.bytes }
+func (q *Queue) Bytes() int { return q.bytes }
 
 // Push puts a task at the end.
-func (q *Queue[T]) Push(t T) {
+func (q *Queue) Push(t Task) {
 	t.entry().waits = true
 	q.fresh = append(q.fresh, t)
 	q.waiting++
@@ -50,16 +48,16 @@ func (q *Queue[T]) Push(t T) {
 }
 
 // Requeue puts a task back that somebody had.
-func (q *Queue[T]) Requeue(t T) {
+func (q *Queue) Requeue(t Task) {
 	t.entry().waits = true
-	at, _ := slices.BinarySearchFunc(q.back, t, func(a, b T) int { return cmp.Compare(b.Number(), a.Number()) })
+	at, _ := slices.BinarySearchFunc(q.back, t, func(a, b Task) int { return cmp.Compare(b.Number(), a.Number()) })
 	q.back = slices.Insert(q.back, at, t)
 	q.waiting++
 	q.bytes += t.Size()
 }
 
 // Drop takes a task out that waits.
-func (q *Queue[T]) Drop(t T) {
+func (q *Queue) Drop(t Task) {
 	t.entry().waits = false
 	q.waiting--
 	q.bytes -= t.Size()
@@ -70,10 +68,9 @@ func (q *Queue[T]) Drop(t T) {
 }
 
 // trim forgets what does not wait any more.
-func (q *Queue[T]) trim() {
+func (q *Queue) trim() {
 	for q.first < len(q.fresh) && !q.fresh[q.first].entry().waits {
-		var none T
-		q.fresh[q.first] = none
+		q.fresh[q.first] = nil
 		q.first++
 	}
 	if q.first == len(q.fresh) {
@@ -88,8 +85,8 @@ func (q *Queue[T]) trim() {
 }
 
 // Take takes the next task out; there is one.
-func (q *Queue[T]) Take() T {
-	var t T
+func (q *Queue) Take() Task {
+	var t Task
 	if n := len(q.back); n > 0 {
 		t = q.back[n-1]
 		q.back = q.back[:n-1]
@@ -104,12 +101,11 @@ func (q *Queue[T]) Take() T {
 	return t
 }
 
-// Oldest returns the next task; the zero value if none waits.
-func (q *Queue[T]) Oldest() T {
+// Oldest returns the next task; nil if none waits.
+func (q *Queue) Oldest() Task {
 	switch {
 	case q.waiting == 0:
-		var none T
-		return none
+		return nil
 	case len(q.back) > 0:
 		return q.back[len(q.back)-1]
 	}
@@ -117,11 +113,11 @@ func (q *Queue[T]) Oldest() T {
 }
 
 // Ahead is how many tasks wait before one.
-func (q *Queue[T]) Ahead(t T) (n int) {
+func (q *Queue) Ahead(t Task) (n int) {
 	if !t.entry().waits {
 		return 0
 	}
-	for _, list := range [][]T{q.fresh[q.first:], q.back} {
+	for _, list := range [][]Task{q.fresh[q.first:], q.back} {
 		for _, other := range list {
 			if other.entry().waits && other.Number() < t.Number() {
 				n++

@@ -8,35 +8,35 @@ import (
 )
 
 // Timers orders task deadlines by time, then by task number. The zero value is empty.
-type Timers[T Task] struct{ heap timerHeap[T] }
+type Timers struct{ heap timerHeap }
 
 // Len returns the number of deadlines.
-func (s *Timers[T]) Len() int { return len(s.heap) }
+func (s *Timers) Len() int { return len(s.heap) }
 
 // Next returns the earliest deadline. There must be one.
-func (s *Timers[T]) Next() base.Instant { return s.heap[0].at }
+func (s *Timers) Next() base.Instant { return s.heap[0].at }
 
-type timerHeap[T Task] []timer[T]
+type timerHeap []timer
 
-type timer[T Task] struct {
+type timer struct {
 	at   base.Instant
-	task T
+	task Task
 }
 
 // Add sets a deadline for a task.
-func (s *Timers[T]) Add(at base.Instant, t T) {
+func (s *Timers) Add(at base.Instant, t Task) {
 	h := &s.heap
-	*h = append(*h, timer[T]{at, t})
+	*h = append(*h, timer{at, t})
 	heap.Fix(h, len(*h)-1)
 }
 
 // Take removes the earliest deadline. There must be one.
-func (s *Timers[T]) Take() (at base.Instant, t T) {
+func (s *Timers) Take() (at base.Instant, t Task) {
 	h := &s.heap
 	n := len(*h) - 1
 	h.Swap(0, n)
 	e := (*h)[n]
-	(*h)[n] = timer[T]{}
+	(*h)[n] = timer{}
 	if *h = (*h)[:n]; n > 0 {
 		heap.Fix(h, 0)
 	}
@@ -44,25 +44,25 @@ func (s *Timers[T]) Take() (at base.Instant, t T) {
 }
 
 // Tidy forgets tasks that have been taken out, when they are most of all.
-func (s *Timers[T]) Tidy(living int) {
+func (s *Timers) Tidy(living int) {
 	h := &s.heap
 	if len(*h) < 1024 || len(*h) < 4*living {
 		return
 	}
-	*h = slices.DeleteFunc(*h, func(e timer[T]) bool { return e.task.Gone() })
+	*h = slices.DeleteFunc(*h, func(e timer) bool { return e.task.Gone() })
 	heap.Init(h)
 }
 
 // Len, Less and Swap implement sort.Interface, and so heap.Interface with two more.
-func (h timerHeap[T]) Len() int { return len(h) }
+func (h timerHeap) Len() int { return len(h) }
 
-func (h timerHeap[T]) Less(i, j int) bool {
+func (h timerHeap) Less(i, j int) bool {
 	return h[i].at < h[j].at || h[i].at == h[j].at && h[i].task.Number() < h[j].task.Number()
 }
 
-func (h timerHeap[T]) Swap(i, j int) { h[i], h[j] = h[j], h[i] }
+func (h timerHeap) Swap(i, j int) { h[i], h[j] = h[j], h[i] }
 
 // Push and Pop are not used: Add and Take avoid their allocations.
-func (h *timerHeap[T]) Push(any) {}
+func (h *timerHeap) Push(any) {}
 
-func (h *timerHeap[T]) Pop() any { return nil }
+func (h *timerHeap) Pop() any { return nil }
