@@ -167,7 +167,6 @@ func (b *life) newRobots() error {
 		Clips: b.clipWriter, ROSBridges: b.rosBridges, ClaimOf: b.claimRecords,
 		SinkDelay: b.node.Delay, IsPooled: b.isPooled, Wanders: b.config.Wanders, HasOtherBrokers: b.hasOtherBrokers,
 		Settings: func(robot string) config.Robot { return b.settings.Load().Robots[robot] },
-		Unpacked: b.config.Config.Store != nil,
 	}
 	if !b.config.Recorded {
 		c.Skipping = b.node.Skipping

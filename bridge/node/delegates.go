@@ -14,11 +14,6 @@ import (
 	"callboard/subscribe/protocol"
 )
 
-// Owed reports whether a robot is owed a stop. It is valid once Restored is closed.
-func (n *Node) Owed(robot string) bool {
-	return n.stored.Owed(robot)
-}
-
 // OwedStops returns all stops that are owed. It is valid once Restored is closed.
 func (n *Node) OwedStops() []robots.OwedStop {
 	return n.stored.OwedStops()

@@ -118,19 +118,10 @@ func (n *Node) awaitStored(ctx context.Context, store func() (batch uint64)) err
 	}
 }
 
-// replaceKeys queues the change of a set of stored keys, as one batch.
-func (n *Node) replaceKeys(before, after map[string]bool) {
+// storeLater queues records for the store, as one batch.
+func (n *Node) storeLater(records []api.Record) {
 	n.later(func() {
-		for key := range after {
-			if !before[key] {
-				n.broker.StorePublishing(key, 1)
-			}
-		}
-		for key := range before {
-			if !after[key] {
-				n.broker.StorePublishing(key, 0)
-			}
-		}
+		n.broker.Store(records)
 		n.stepped = true
 	})
 }

@@ -232,8 +232,8 @@ func (n *Node) Run(ctx context.Context) error {
 		return nil
 	}
 	beside, stop := context.WithCancel(ctx)
-	records := n.members.Restore(n.hosting.StoredKeys()) // before Resume, which takes the keys
-	n.robots.Memory().KeepIn(&stored.Records{Restored: records, Mirror: n.stored})
+	n.members.Restore(n.stored.Take(api.SpaceMembers), n.stored.Take(api.SpaceRoutes))
+	n.robots.Memory().KeepIn(&stored.Records{Mirror: n.stored})
 	n.members.Start(beside)
 	for _, robot := range n.hosting.Resume(n.robots) {
 		n.Robot(robots.Event{Robot: robot, World: n.robots.Publishers().WorldOf(robot)})
@@ -422,6 +422,9 @@ func (n *Node) begin(ctx context.Context) bool {
 	n.hosting.Restore(n.config.Restore)
 	n.hosting.RestoreTurns()
 	n.config.Restore = nil
+	if err := n.stored.Unread(); err != nil {
+		n.log.Error("some stored values cannot be read; check the robots and their holds", "error", err)
+	}
 	n.orders.Restore()
 	n.take(now, &api.Start{StoreLost: n.config.Lost, Stopped: n.config.Stopped, Robots: n.config.GoOn, Past: slices.Collect(maps.Values(n.past))})
 	for _, r := range n.robots.List() {

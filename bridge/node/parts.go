@@ -51,7 +51,7 @@ func (n *Node) addRobotParts() {
 		DiskOutage: c.DiskOutage, Plan: c.Plan, Standing: n.orders.List, Remote: n.conns.remote, Blind: n.blindness.Summary,
 	})
 	n.members = membership.New(membership.Config{
-		Network: n.peers, Local: n.hosting, ReplaceKeys: n.replaceKeys, FindsRobots: c.FindsRobots, FindsNeighbours: c.FindsNeighbours,
+		Network: n.peers, Local: n.hosting, StoreLater: n.storeLater, FindsRobots: c.FindsRobots, FindsNeighbours: c.FindsNeighbours,
 	})
 	n.supplies = &blindness.Supplies{Network: n.peers, IdentifySkipped: n.identifySkipped}
 	n.supplies.Register()

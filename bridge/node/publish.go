@@ -92,8 +92,8 @@ func (b *hostingBroker) Commit(c hosting.Change) {
 		if c.Piece != nil || c.Announces {
 			n.take(n.instant(), &api.Tick{}) // a step sends it
 		}
-		for _, write := range c.Writes {
-			n.broker.StorePublishing(write.Key, write.Value)
+		if c.Writes != nil {
+			n.broker.Store(c.Writes)
 			n.stepped = true
 		}
 		n.broker.CountPublishing(n.hosting.Memory())

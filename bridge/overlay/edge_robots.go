@@ -330,13 +330,13 @@ func (b *edge) keepRoster(v *roster, m *api.Robots) {
 	}
 	for i := range m.Robots {
 		if robot, device := protocol.SplitAwayName(m.Robots[i].Robot); device == "" && m.Robots[i].Turn == 0 && !v.kept.robots[robot] {
-			b.keep(v, &api.ToldRecord{Source: v.broker, Robot: robot, Away: true})
+			b.keep(v, &api.RosterRecord{Source: v.broker, Robot: robot, IsListed: true})
 		}
 	}
 	if m.Whole {
 		for _, robot := range base.SortedKeys(v.kept.robots) {
 			if v.robots[robot] == nil {
-				b.keep(v, &api.ToldRecord{Source: v.broker, Robot: robot})
+				b.keep(v, &api.RosterRecord{Source: v.broker, Robot: robot})
 			}
 		}
 	}
@@ -345,7 +345,7 @@ func (b *edge) keepRoster(v *roster, m *api.Robots) {
 		version = 0
 	}
 	if version != v.kept.version {
-		b.keep(v, &api.ToldRecord{Source: v.broker, Version: version})
+		b.keep(v, &api.RosterRecord{Source: v.broker, Version: version})
 	}
 }
 
@@ -355,16 +355,16 @@ func (b *edge) dropRoster(v *roster) {
 	b.keepRoster(&roster{broker: v.broker, version: v.kept.version, kept: v.kept}, &api.Robots{Whole: true})
 }
 
-func (b *edge) keep(v *roster, r *api.ToldRecord) {
+func (b *edge) keep(v *roster, r *api.RosterRecord) {
 	v.kept.take(r)
 	b.record(r)
 }
 
-func (k *keptRoster) take(r *api.ToldRecord) {
+func (k *keptRoster) take(r *api.RosterRecord) {
 	switch {
 	case r.Robot == "":
 		k.version = r.Version
-	case !r.Away:
+	case !r.IsListed:
 		delete(k.robots, r.Robot)
 	case k.robots == nil:
 		k.robots = map[string]bool{r.Robot: true}

@@ -7,27 +7,17 @@ import (
 	"callboard/bridge/overlay/base"
 )
 
-// publishSource marks the ToldRecords that store the state of publishing. See stopsSource.
-const publishSource api.BrokerID = "\x01publish"
-
-// StorePublishing stores a value under a key, in one batch with the steps around the
-// call. The value 0 deletes the key. The Broker ignores these records.
-func (b *Broker) StorePublishing(key string, value uint64) {
+// Store adds other parts' records to the batch of the steps around the call.
+func (b *Broker) Store(records []api.Record) {
 	b.begin()
-	b.record(&api.ToldRecord{Source: publishSource, Version: value, Robot: key})
+	for _, r := range records {
+		b.record(r)
+	}
 }
 
 // CountPublishing sets the bytes of memory that published robots take. They count toward
 // Config.Memory.
 func (b *Broker) CountPublishing(bytes int64) { b.usage.published = bytes }
-
-// ParsePublishing reads a record of StorePublishing. ok is false for any other record.
-func ParsePublishing(r api.Record) (key string, value uint64, ok bool) {
-	if told, is := r.(*api.ToldRecord); is && told.Client == "" && told.Source == publishSource {
-		return told.Robot, told.Version, true
-	}
-	return "", 0, false
-}
 
 // SessionName identifies the session on a connection throughout the network. It
 // returns "" if the connection has none.

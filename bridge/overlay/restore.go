@@ -1,7 +1,9 @@
 package overlay
 
 import (
+	"cmp"
 	"slices"
+	"strconv"
 
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/overlay/base"
@@ -89,16 +91,10 @@ func (b *Broker) restore(records []api.Record) {
 			default:
 				reconcile.ForgetInTable(&e.states, r.ID)
 			}
-		case *api.ToldRecord:
-			switch {
-			case r.Source == stopsSource, r.Source == publishSource:
-			case r.Source == sentSource:
-				b.source.restoreSent(r)
-			case r.Source == forkSource:
-				b.source.restoreFork(r)
-			case r.Client == "":
-				b.edge.roster(r.Source).kept.take(r)
-			}
+		case *api.RosterRecord:
+			b.edge.roster(r.Source).kept.take(r)
+		case *api.PutRecord:
+			b.restoreValue(r)
 		case *api.TaskRecord, *api.TaskHeldRecord, *api.TaskAnsweredRecord, *api.TaskEndedRecord:
 			b.tasks.Restore(r)
 		}
@@ -106,6 +102,22 @@ func (b *Broker) restore(records []api.Record) {
 	clear(b.out)
 	clear(b.records)
 	b.out, b.records = b.out[:0], b.records[:0]
+}
+
+// restoreValue takes a value of the overlay's own spaces, which is a number.
+func (b *Broker) restoreValue(r *api.PutRecord) {
+	if r.Space != api.SpaceSent && r.Space != api.SpaceForks {
+		return
+	}
+	number, err := strconv.ParseUint(cmp.Or(r.Value, "0"), 10, 64)
+	switch {
+	case err != nil || number > api.MaxCounter(b.now):
+		b.stats.Uncounted++
+	case r.Space == api.SpaceSent:
+		b.source.restoreSent(r, number)
+	default:
+		b.source.restoreFork(r.Key, number)
+	}
 }
 
 // stored returns what a handle in records names.

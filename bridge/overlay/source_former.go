@@ -12,7 +12,7 @@ import (
 // When a subscription changes, its source forgets its states, but the client keeps a true one
 // until the first new result. The source keeps that as a former state, so that an outage
 // still ends it in the sequence. Former states are in the same table and records as the others,
-// under an id that no subscription can have. Older releases therefore ignore them.
+// under an id that no subscription can have.
 
 const formerPrefix = "\x01"
 

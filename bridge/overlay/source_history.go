@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strconv"
 
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/overlay/base"
@@ -11,21 +12,23 @@ import (
 	"callboard/subscribe/protocol"
 )
 
-// forkSource marks the ToldRecords that store histories, as sentSource does for limits.
-const forkSource api.BrokerID = "\x01fork"
-
 // maxForks bounds a history. A client that has missed more restarts gets a gap.
 const maxForks = 256
 
-func forkRecord(h api.Handle, f reconcile.Fork) *api.ToldRecord {
-	return &api.ToldRecord{Source: forkSource, Robot: fmt.Sprintf("%d %d", h, f.Incarnation), Version: f.First}
+// forkRecord stores a fork, or deletes it if its First is 0.
+func forkRecord(h api.Handle, f reconcile.Fork) *api.PutRecord {
+	r := &api.PutRecord{Space: api.SpaceForks, Key: fmt.Sprintf("%d %d", h, f.Incarnation)}
+	if f.First != 0 {
+		r.Value = strconv.FormatUint(f.First, 10)
+	}
+	return r
 }
 
 // restoreFork collects a fork. A condensed store may return it before its entry.
-func (b *source) restoreFork(r *api.ToldRecord) {
+func (b *source) restoreFork(key string, first uint64) {
 	var h api.Handle
-	f := reconcile.Fork{First: r.Version}
-	if _, err := fmt.Sscan(r.Robot, &h, &f.Incarnation); err != nil {
+	f := reconcile.Fork{First: first}
+	if _, err := fmt.Sscan(key, &h, &f.Incarnation); err != nil {
 		return
 	}
 	b.histories[h] = slices.DeleteFunc(b.histories[h], func(old reconcile.Fork) bool { return old.Incarnation == f.Incarnation })

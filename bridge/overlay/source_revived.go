@@ -13,7 +13,7 @@ import (
 // remains is the key's successor, which the client asks for instead.
 
 // stampsHandle belongs to no sequence. Its fork records store the jumps of the stamp across
-// restarts: First is the restored stamp and Incarnation is the next one. Older brokers delete them.
+// restarts: First is the restored stamp and Incarnation is the next one.
 const stampsHandle api.Handle = 0
 
 // startJumps keeps the stored jumps that are newer than some restored key.

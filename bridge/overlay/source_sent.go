@@ -13,10 +13,6 @@ import (
 // numbers for an absent client by then. So the source stores the limit before it extends
 // a restored sequence, and deletes it when it sends a higher number.
 
-// sentSource marks the ToldRecords that store these limits, as stopsSource does for
-// stops. Robot is the sequence's handle and Version is the limit.
-const sentSource api.BrokerID = "\x01sent"
-
 // sentLimit is the storage state of sequence.outside.
 type sentLimit uint8
 
@@ -26,21 +22,26 @@ const (
 	limitStored                   // it has a record
 )
 
-func sentRecord(h api.Handle, limit uint64, keep bool) *api.ToldRecord {
-	return &api.ToldRecord{Source: sentSource, Robot: strconv.FormatUint(uint64(h), 10), Version: limit, Away: keep}
+// sentRecord stores a sequence's limit under its handle, or deletes it.
+func sentRecord(h api.Handle, limit uint64, keep bool) *api.PutRecord {
+	r := &api.PutRecord{Space: api.SpaceSent, Key: strconv.FormatUint(uint64(h), 10)}
+	if keep {
+		r.Value = strconv.FormatUint(limit, 10)
+	}
+	return r
 }
 
 // restoreSent collects a limit. A condensed store may return it before its entry.
-func (b *source) restoreSent(r *api.ToldRecord) {
-	h, err := strconv.ParseUint(r.Robot, 10, 64)
+func (b *source) restoreSent(r *api.PutRecord, limit uint64) {
+	h, err := strconv.ParseUint(r.Key, 10, 64)
 	switch {
 	case err != nil:
-	case !r.Away:
+	case r.Value == "":
 		delete(b.sentLimits, api.Handle(h))
 	case b.sentLimits == nil:
-		b.sentLimits = map[api.Handle]uint64{api.Handle(h): r.Version}
+		b.sentLimits = map[api.Handle]uint64{api.Handle(h): limit}
 	default:
-		b.sentLimits[api.Handle(h)] = r.Version
+		b.sentLimits[api.Handle(h)] = limit
 	}
 }
 

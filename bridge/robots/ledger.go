@@ -4,17 +4,16 @@ import (
 	"context"
 
 	"callboard/bridge/drive/ledger"
-	"callboard/bridge/drive/stopkeys"
 )
 
 // OwedStop is a stop that is owed to a device of a Player server.
-type OwedStop = stopkeys.Stop
+type OwedStop = ledger.Stop
 
 // StopStore durably records the stops that are owed. It must be safe for concurrent use.
 type StopStore = ledger.StopStore
 
-// StoredHold is the record of a held robot.
-type StoredHold = stopkeys.Hold
+// StoredHold is the record of one hold of a robot.
+type StoredHold = ledger.StoredHold
 
 // HoldStore durably records holds. It must be safe for concurrent use.
 type HoldStore = ledger.HoldStore

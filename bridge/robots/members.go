@@ -28,31 +28,15 @@ func (r *robot) views() []*subscribe.Session {
 	return []*subscribe.Session{r.matching}
 }
 
-// Keys returns the robots' records. It waits for readings that are being tested.
-func (m Memory) Keys() (all []string) {
-	for _, s := range m.robots.now().players {
-		s.saveRecords(true)
-		for _, entry := range s.recordEntries() {
-			all = append(all, entry.Record().Keys()...)
-		}
-	}
-	return all
-}
-
-// NoteChange reports that Keys may have changed.
+// NoteChange reports that the records may have changed.
 func (m Memory) NoteChange() { m.robots.supplyChanges.Add(1) }
-
-// Restore gives the robots the Keys of an earlier incarnation.
-func (m Memory) Restore(keys []string) { m.restore(keys, nil) }
 
 // KeepIn restores the robots' records from a store, and from then on writes their changes to it.
 // Call it before Run, or on a standby before GoOn.
-func (m Memory) KeepIn(store RecordStore) { m.restore(store.Keys(), store) }
-
-func (m Memory) restore(keys []string, store RecordStore) {
+func (m Memory) KeepIn(store RecordStore) {
 	m.robots.changing.Lock()
 	defer m.robots.changing.Unlock()
-	entries := memory.Decode(keys)
+	entries := m.robots.records.read(store)
 	isOnBridge := map[*memory.Entry]bool{}
 	for _, entry := range entries {
 		isOnBridge[entry] = m.restoreROS(entry.Record())
@@ -61,9 +45,7 @@ func (m Memory) restore(keys []string, store RecordStore) {
 	keeper := m.robots.records
 	keeper.mu.Lock()
 	defer keeper.mu.Unlock()
-	if store != nil {
-		keeper.store = store
-	}
+	keeper.store = store
 	keeper.leave(left, func(entry *memory.Entry) bool { return isOnBridge[entry] })
 }
 

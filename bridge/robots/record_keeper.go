@@ -3,6 +3,7 @@ package robots
 import (
 	"context"
 	"errors"
+	"log/slog"
 	"slices"
 	"sync"
 	"time"
@@ -20,12 +21,13 @@ const (
 	lastRecordsTime   = time.Second // for which a handover or a shutdown waits for the store
 )
 
-// RecordStore keeps the records of robots as a set of keys.
+// RecordStore keeps the records of robots.
 type RecordStore = memory.Store
 
 // recordKeeper passes the robots' records on, and mirrors them in the stores.
 type recordKeeper struct {
 	parts   []recordPart
+	log     *slog.Logger
 	claim   func(robot string) RecordStore // see Config.ClaimOf
 	due     chan struct{}                  // holds one: some robot's isRecordDue is set
 	writing chan struct{}                  // holds one during a write
@@ -36,11 +38,20 @@ type recordKeeper struct {
 	ended   []*memory.Entry // empty, but the store may not know that yet
 }
 
-func newRecordKeeper(claim func(robot string) RecordStore) *recordKeeper {
-	return &recordKeeper{parts: recordParts(), claim: claim, due: make(chan struct{}, 1), writing: make(chan struct{}, 1)}
+func newRecordKeeper(claim func(robot string) RecordStore, log *slog.Logger) *recordKeeper {
+	return &recordKeeper{parts: recordParts(), log: log, claim: claim, due: make(chan struct{}, 1), writing: make(chan struct{}, 1)}
 }
 
 func (k *recordKeeper) wake() { wake.Signal(k.due) }
+
+// read returns the records in a store.
+func (k *recordKeeper) read(store RecordStore) []*memory.Entry {
+	entries, unread := memory.Decode(store.Values())
+	if unread != nil {
+		k.log.Error("a robot's stored record cannot be read; check the robots' limits", "error", unread)
+	}
+	return entries
+}
 
 // claimOf returns the store of a pool's session, or nil.
 func (k *recordKeeper) claimOf(s *session) RecordStore {
@@ -89,7 +100,7 @@ func (k *recordKeeper) handOver(gone, added []*session) {
 		claim := k.claimOf(s)
 		wasRead := slices.ContainsFunc(gone, func(old *session) bool { return isPooled(old) && old.server.Address == s.server.Address })
 		if claim != nil && !wasRead {
-			bequeath(memory.Decode(claim.Keys()), []*session{s})
+			bequeath(k.read(claim), []*session{s})
 		} else if isPooled(s) {
 			pooled = bequeath(pooled, []*session{s})
 		}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"callboard/bridge/config"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots"
 	"callboard/player"
 	"callboard/player/iface"
@@ -19,11 +20,11 @@ import (
 // limitStore counts the writes that store a limit which applies.
 type limitStore struct{ writes atomic.Int64 }
 
-func (*limitStore) Keys() []string { return nil }
+func (*limitStore) Values() api.Values { return nil }
 
-func (s *limitStore) Write(_ context.Context, changes map[string]bool) error {
-	for key, isAdded := range changes {
-		if isAdded && strings.Contains(key, "holding") {
+func (s *limitStore) Write(_ context.Context, changes api.Values) error {
+	for _, value := range changes {
+		if strings.Contains(value, "holding") {
 			s.writes.Add(1)
 		}
 	}

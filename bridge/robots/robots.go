@@ -146,9 +146,6 @@ type Config struct {
 
 	// SinkDelay returns how long inputs have waited in Sink, which counts as being behind. It must not block. Default: 0.
 	SinkDelay func() time.Duration
-	// Unpacked keeps the objects of matches in JSON, for a store that holds no packed ones.
-	// An inbox must count what is stored of it, or it would overflow when it is restored.
-	Unpacked bool
 }
 
 // Sink takes what comes from the robots. Its methods are called from the
@@ -237,7 +234,7 @@ func New(c Config) (*Robots, error) {
 	}
 	r := &Robots{config: c, log: c.Logger, comings: lograte.New(c.Logger), trails: map[string]*shadow.Trail{}}
 	r.fairness = newFairness(r)
-	r.records = newRecordKeeper(c.ClaimOf)
+	r.records = newRecordKeeper(c.ClaimOf, c.Logger)
 	r.worldChanged = make(chan struct{}, 1)
 	r.atlas = simulations.New(simulations.Config{Servers: r.serversWithoutWorld, IsShared: c.HasOtherBrokers, Changed: r.followAtlas, Logger: c.Logger})
 	r.explaining = make(chan struct{}, 1)

@@ -100,7 +100,7 @@ func (m Memory) rosBridges() []members.Bridge {
 // restoreROS gives a record's identity to its bridge, and reports whether there is one.
 func (m Memory) restoreROS(record memory.Record) bool {
 	bridges := m.rosBridges()
-	i := slices.IndexFunc(bridges, func(b members.Bridge) bool { return b.Has(members.ROSRobot{Of: record.Of}) })
+	i := slices.IndexFunc(bridges, func(b members.Bridge) bool { return b.Has(record.Of) })
 	if i >= 0 && record.ROS != "" {
 		if err := bridges[i].Source.Remember(record.Of.Robot, record.ROS); err != nil {
 			m.robots.log.Error("cannot restore a ROS robot", "robot", record.Of.Robot, "error", err)

@@ -16,30 +16,33 @@ import (
 	"syscall"
 	"time"
 
+	"callboard/bridge/overlay/api"
+	"callboard/bridge/store/migration"
+	"callboard/subscribe/protocol"
+
 	"go.etcd.io/bbolt"
 	berrors "go.etcd.io/bbolt/errors"
-
-	"callboard/bridge/overlay/api"
-	"callboard/subscribe/protocol"
 )
 
 // The database's buckets.
 var (
 	bucketMeta     = []byte("meta")
-	bucketSessions = []byte("sessions")      // client → session
-	bucketSubs     = []byte("subscriptions") // client, NUL, id → subscription
-	bucketTold     = []byte("told")          // client, NUL, name → what it was told of robots
-	bucketClaims   = []byte("claims")        // robot → since when it is advertised
-	bucketTasks    = []byte("tasks")         // number → task
-	bucketHeld     = []byte("tasks_held")    // number → whose hands it is in, and how often it has come back
-	bucketAnswers  = []byte("task_answers")  // number → how it has ended
-	bucketStates   = []byte("states")        // handle, id, NUL, robot → state of a subscription to changes that is true
-	bucketMembers  = []byte("members")       // handle, id → subscription of an entry's own set
-	bucketEntries  = []byte("entries")       // handle → entry, and what has become of its numbers
-	bucketReadings = []byte("readings")      // id → reading with all keys that it was given to
+	bucketSessions = []byte("sessions")       // client → session
+	bucketSubs     = []byte("subscriptions")  // client, NUL, id → subscription
+	bucketRosters  = []byte("rosters")        // broker, NUL, robot → that it is listed; without a robot, the version
+	bucketValues   = []byte("values")         // space, NUL, key → value
+	bucketClaims   = []byte("claims")         // robot → since when it is advertised
+	bucketTasks    = []byte("tasks")          // number → task
+	bucketHeld     = []byte("tasks_held")     // number → whose hands it is in, and how often it has come back
+	bucketAnswers  = []byte("task_answers")   // number → how it has ended
+	bucketStates   = []byte("states")         // handle, id, NUL, robot → state of a subscription to changes that is true
+	bucketMembers  = []byte("members")        // handle, id → subscription of an entry's own set
+	bucketEntries  = []byte("entries")        // handle → entry, and what has become of its numbers
+	bucketReadings = []byte("readings")       // id → reading with all keys that it was given to
+	bucketShared   = []byte("state_readings") // handle, number → reading of several true states
 
-	// bucketShared is created at its first use, so it is not one of buckets.
-	bucketShared = []byte("state_readings") // handle, number → reading of several true states
+	// bucketTold has the rosters and values of formats 4 to 9, until the first commit has stored their conversion.
+	bucketTold = []byte("told")
 )
 
 var (
@@ -65,6 +68,7 @@ func (s *Store) openDatabase() error {
 	}
 	s.cfg.Logger.Error("the store was damaged; starting a new one", "moved", aside, "error", damage)
 	s.index, s.batch, s.terms, s.restored = newIndex(), 0, nil, Restored{}
+	s.told = nil
 	if err := s.readDatabase(path); err != nil {
 		return err
 	}
@@ -118,10 +122,10 @@ func (s *Store) readDatabase(path string) (err error) {
 	return s.db.View(s.load)
 }
 
-var buckets = [][]byte{bucketMeta, bucketSessions, bucketSubs, bucketTold, bucketClaims, bucketStates, bucketEntries, bucketMembers, bucketReadings, bucketTasks, bucketHeld, bucketAnswers}
+var buckets = [][]byte{bucketMeta, bucketSessions, bucketSubs, bucketRosters, bucketValues, bucketClaims, bucketStates, bucketShared, bucketEntries, bucketMembers, bucketReadings, bucketTasks, bucketHeld, bucketAnswers}
 
 // errNew says that a database has nothing in it yet, errOlder that it is of an
-// earlier version, which only lacks buckets.
+// earlier version, whose records can be read.
 var (
 	errNew   = errors.New("the database is new")
 	errOlder = errors.New("the database is of an earlier version")
@@ -286,7 +290,8 @@ func (s *Store) load(tx *bbolt.Tx) error {
 		records(bucketTasks, "task", func() api.Record { return &api.TaskRecord{} }),
 		records(bucketHeld, "task in hand", func() api.Record { return &api.TaskHeldRecord{} }),
 		records(bucketAnswers, "answer", func() api.Record { return &api.TaskAnsweredRecord{} }),
-		records(bucketTold, "what was told", func() api.Record { return &api.ToldRecord{} }),
+		records(bucketRosters, "roster", func() api.Record { return &api.RosterRecord{} }),
+		records(bucketValues, "value", func() api.Record { return &api.PutRecord{} }),
 		each(bucketEntries, "entry", func(_ []byte, d *decoder) error { return s.loadEntry(d, left) }),
 		records(bucketMembers, "member", func() api.Record { return &api.EntrySubscription{} }),
 		each(bucketReadings, "reading", func(k []byte, d *decoder) error { return s.loadReading(readNumber(k), d, left) }),
@@ -294,6 +299,12 @@ func (s *Store) load(tx *bbolt.Tx) error {
 		each(bucketShared, "reading of states", shared.load),
 		each(bucketStates, "state", func(_ []byte, d *decoder) error { return s.loadState(d, shared) }),
 		s.loaded(),
+		each(bucketTold, "record of an earlier format", func(_ []byte, d *decoder) error {
+			r := &migration.Told{}
+			d.fields(r)
+			s.told = append(s.told, r)
+			return d.err
+		}),
 	)
 }
 
@@ -326,7 +337,7 @@ func empty(tx *bbolt.Tx) error {
 			return err
 		}
 	}
-	return cmp.Or(dropShared(tx), tx.Bucket(bucketMeta).Delete(keyStamp))
+	return tx.Bucket(bucketMeta).Delete(keyStamp)
 }
 
 func (s *Store) restore(r api.Record) {

@@ -225,7 +225,7 @@ func (d *decoder) record() api.Record {
 	return r
 }
 
-// DecodeRecords reads records up to the end of b.
+// DecodeRecords reads records up to the end of b. Those of earlier formats then need a migration.Converter.
 func DecodeRecords(b []byte) (records []api.Record, err error) {
 	for d := (&decoder{b: b}); len(d.b) > 0; {
 		r := d.record()

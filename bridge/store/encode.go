@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"callboard/bridge/overlay/api"
+	"callboard/bridge/store/migration"
 	"callboard/subscribe/protocol"
 )
 
@@ -29,7 +30,7 @@ const (
 	kindEntrySubscription
 	kindEntrySubscriptionEnded
 	kindUnsureSession
-	kindTold
+	kindTold // only read: see package migration
 	kindState
 	kindStatesEnded
 	kindClaim
@@ -38,6 +39,8 @@ const (
 	kindTaskHeld
 	kindTaskAnswered
 	kindTaskEnded
+	kindRoster
+	kindPut
 )
 
 // records are the types of records, by kind. A session that is unsure has a kind
@@ -57,7 +60,7 @@ var records = [...]reflect.Type{
 	kindEntrySubscription:      reflect.TypeFor[api.EntrySubscription](),
 	kindEntrySubscriptionEnded: reflect.TypeFor[api.EntrySubscriptionEnded](),
 	kindUnsureSession:          reflect.TypeFor[api.SessionRecord](),
-	kindTold:                   reflect.TypeFor[api.ToldRecord](),
+	kindTold:                   reflect.TypeFor[migration.Told](),
 	kindState:                  reflect.TypeFor[api.StateRecord](),
 	kindStatesEnded:            reflect.TypeFor[api.StatesEnded](),
 	kindClaim:                  reflect.TypeFor[api.ClaimRecord](),
@@ -65,6 +68,8 @@ var records = [...]reflect.Type{
 	kindTaskHeld:               reflect.TypeFor[api.TaskHeldRecord](),
 	kindTaskAnswered:           reflect.TypeFor[api.TaskAnsweredRecord](),
 	kindTaskEnded:              reflect.TypeFor[api.TaskEndedRecord](),
+	kindRoster:                 reflect.TypeFor[api.RosterRecord](),
+	kindPut:                    reflect.TypeFor[api.PutRecord](),
 }
 
 // AppendRecord appends a record: its kind, then its fields.
@@ -234,7 +239,7 @@ func afterReading(encoded []byte) []byte {
 	return d.b
 }
 
-// stateBlind encodes a false state with Blind set. Releases without that field read it as false.
+// stateBlind encodes a false state with Blind set.
 const stateBlind = 3
 
 func appendNames(b []byte, names []protocol.Matched) []byte {

@@ -7,11 +7,12 @@ import (
 	"os"
 	"testing"
 
+	"callboard/bridge/overlay/api"
+	"callboard/bridge/store/migration"
+	"callboard/subscribe/protocol"
+
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
-
-	"callboard/bridge/overlay/api"
-	"callboard/subscribe/protocol"
 )
 
 // all has every kind of record.
@@ -49,8 +50,8 @@ func all() []api.Record {
 		&api.StateRecord{Handle: 301, ID: "b", Seq: 3, Reading: &api.Reading{Robot: "r0", Interface: "laser", JSON: []byte(`{}`)}, Values: []byte(`{"v":1}`)},
 		&api.StateRecord{Handle: 301, ID: "c", Reading: &api.Reading{Robot: "r0", JSON: []byte{}, Messages: []byte("alone")}, Values: protocol.NoValues},
 		&api.StatesEnded{Handle: 301, ID: "b"},
-		&api.ToldRecord{Client: "x", Source: "b2", Version: 1 << 40},
-		&api.ToldRecord{Client: "x", Source: "b2", Robot: "r0", Away: true},
+		&migration.Told{Client: "x", RosterRecord: api.RosterRecord{Source: "b2", Version: 1 << 40}},
+		&migration.Told{Client: "x", RosterRecord: api.RosterRecord{Source: "b2", Robot: "r0", IsListed: true}},
 		&api.ClaimRecord{Robot: "r0", Since: 1 << 50},
 		&api.ClaimRecord{Robot: "r0"},
 		&api.TaskRecord{Number: 1 << 50, Queue: "docks", Client: "x", Key: "k", ID: "1", Edge: "b2", Attachment: 7, Until: 1 << 50, TTL: 9, Body: []byte(`{"x":1}`)},
@@ -60,6 +61,8 @@ func all() []api.Record {
 		&api.TaskAnsweredRecord{Number: 3, Until: 1 << 50, Body: []byte(`1`)},
 		&api.TaskEndedRecord{Number: 2},
 		&api.StateRecord{Handle: 1, ID: "a", Reading: &api.Reading{Robot: "r0", Turn: 300, JSON: []byte(`{}`), Messages: []byte("m")}},
+		&api.RosterRecord{Source: "b2", Version: 1 << 40, Robot: "r0", IsListed: true},
+		&api.PutRecord{Space: api.SpaceHolds, Key: "r0", Value: `{"since":1}`},
 	}
 }
 
@@ -88,7 +91,7 @@ func TestEncode(t *testing.T) {
 // TestFormat: what this version of the format looks like stays as it is, so that
 // every program of the version reads it.
 func TestFormat(t *testing.T) {
-	want, err := os.ReadFile(fmt.Sprintf("testdata/records-%d", SharedVersion))
+	want, err := os.ReadFile(fmt.Sprintf("testdata/records-%d", FormatVersion))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,6 +1,10 @@
 package store
 
 import (
+	"crypto/sha256"
+
+	"go.etcd.io/bbolt"
+
 	"callboard/bridge/overlay/api"
 	"callboard/internal/smallmap"
 )
@@ -36,13 +40,7 @@ func (x *index) put(bucket, key []byte, r api.Record) {
 // sessionState is what the store has of a session beside its record.
 type sessionState struct {
 	subs smallmap.Map[string, struct{}]
-	told smallmap.Map[string, struct{}] // by what toldOf and toldUpTo name
 }
-
-// toldOf and toldUpTo name what is kept of what a client was told: that a robot
-// is away, and up to where it was told of a source broker's robots.
-func toldOf(robot string) string          { return "r" + robot }
-func toldUpTo(source api.BrokerID) string { return "s" + string(source) }
 
 // entryState is a key of the local registry, with what is retained of it by number.
 type entryState struct {
@@ -86,9 +84,6 @@ func (x *index) apply(r api.Record, encoded []byte) {
 			for id := range smallmap.Keys(&s.subs) {
 				x.put(bucketSubs, subKey(r.Client, id), nil)
 			}
-			for name := range smallmap.Keys(&s.told) {
-				x.put(bucketTold, subKey(r.Client, name), nil)
-			}
 			delete(x.sessions, r.Client)
 			x.put(bucketSessions, []byte(r.Client), nil)
 		}
@@ -102,12 +97,10 @@ func (x *index) apply(r api.Record, encoded []byte) {
 			smallmap.Delete(&s.subs, r.ID)
 			x.put(bucketSubs, subKey(r.Client, r.ID), nil)
 		}
-	case *api.ToldRecord:
-		if r.Client == "" {
-			x.rosterRecord(r)
-		} else if s := x.sessions[r.Client]; s != nil {
-			x.toldRecord(s, r)
-		}
+	case *api.RosterRecord:
+		x.rosterRecord(r)
+	case *api.PutRecord:
+		x.putRecord(r)
 	case *api.EntryRecord:
 		e := x.entries[r.Handle]
 		if e == nil {
@@ -167,32 +160,27 @@ func (x *index) apply(r api.Record, encoded []byte) {
 	}
 }
 
-// toldRecord keeps of each robot that it is away, and of each source broker the
-// newest version.
-func (x *index) toldRecord(s *sessionState, r *api.ToldRecord) {
-	if r.Version > 0 {
-		name := toldUpTo(r.Source)
-		smallmap.Put(&s.told, name, struct{}{})
-		x.put(bucketTold, subKey(r.Client, name), &api.ToldRecord{Client: r.Client, Source: r.Source, Version: r.Version})
-	}
-	switch name := toldOf(r.Robot); {
-	case r.Robot == "":
-	case r.Away:
-		smallmap.Put(&s.told, name, struct{}{})
-		x.put(bucketTold, subKey(r.Client, name), &api.ToldRecord{Client: r.Client, Source: r.Source, Robot: r.Robot, Away: true})
-	case smallmap.Has(&s.told, name):
-		smallmap.Delete(&s.told, name)
-		x.put(bucketTold, subKey(r.Client, name), nil)
-	}
-}
-
 // rosterRecord keeps the names of another broker's robots, and their version.
-func (x *index) rosterRecord(r *api.ToldRecord) {
+func (x *index) rosterRecord(r *api.RosterRecord) {
 	var stands api.Record
-	if r.Away || r.Version > 0 {
+	if r.IsListed || r.Version > 0 {
 		stands = r
 	}
-	x.put(bucketTold, subKey("", string(r.Source)+"\x00"+r.Robot), stands)
+	x.put(bucketRosters, subKey(string(r.Source), r.Robot), stands)
+}
+
+// putRecord keeps a value. The record has its whole key, so a digest can stand for one that bbolt would refuse.
+func (x *index) putRecord(r *api.PutRecord) {
+	var stands api.Record
+	if r.Value != "" {
+		stands = r
+	}
+	key := subKey(string(r.Space), r.Key)
+	if len(key) > bbolt.MaxKeySize {
+		digest := sha256.Sum256(key)
+		key = digest[:]
+	}
+	x.put(bucketValues, key, stands)
 }
 
 func (x *index) dropMembers(h api.Handle, e *entryState) {

@@ -9,13 +9,13 @@ import (
 	"strings"
 )
 
-// FormatVersion is that of everything in the directory. Before you raise it, read rule P4 in
-// bridge/extensions/standby/pair/DESIGN.md.
-const FormatVersion = 9
+// FormatVersion is that of everything in the directory, and of a NATS stream. Raising it changes the
+// messages of a pair too.
+const FormatVersion = 10
 
 // OldestVersion is the first that this program reads: 5 has claims to robots' names
-// beside what 4 has, 6 the terms of a pair, 7 tasks, 8 the turns of readings, 9 packed objects.
-// Open also migrates directories of format 2.
+// beside what 4 has, 6 the terms of a pair, 7 tasks, 8 the turns of readings, 9 packed objects,
+// 10 values. Open also migrates directories of format 2.
 const OldestVersion = 4
 
 // markerSize is the size of the marker file. It is written once and then

@@ -3,9 +3,7 @@
 package store
 
 import (
-	"archive/zip"
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"hash/crc32"
 	"os"
@@ -14,11 +12,11 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
-	"golang.org/x/sys/unix"
-
 	"callboard/bridge/overlay/api"
 	"callboard/internal/testing/systemtest"
+
+	"github.com/google/go-cmp/cmp"
+	"golang.org/x/sys/unix"
 )
 
 func must(t testing.TB, err error) {
@@ -31,11 +29,7 @@ func must(t testing.TB, err error) {
 // killedFormat2 returns the configuration of a directory in which release 590578f was killed.
 // TestReleasedStores in package bridge checks what clients receive from it.
 func killedFormat2(t testing.TB) Config {
-	archive, err := zip.OpenReader("../testdata/releases/590578f/killed.zip")
-	must(t, err)
-	dir := t.TempDir()
-	must(t, errors.Join(os.CopyFS(dir, archive), archive.Close()))
-	return sameBoot(filepath.Join(dir, "A"))
+	return unpackRelease(t, "../testdata/releases/590578f/killed.zip")
 }
 
 func sameBoot(dir string) Config {

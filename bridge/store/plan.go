@@ -194,6 +194,11 @@ func (s *Store) complete(p *plan) error {
 
 // apply writes the plan.
 func (p *plan) apply(tx *bbolt.Tx) error {
+	if tx.Bucket(bucketTold) != nil { // this is the first plan, which has its conversion
+		if err := tx.DeleteBucket(bucketTold); err != nil {
+			return err
+		}
+	}
 	if p.replaced {
 		if err := empty(tx); err != nil {
 			return err
@@ -239,11 +244,6 @@ func (p *plan) apply(tx *bbolt.Tx) error {
 }
 
 func (c *change) apply(tx *bbolt.Tx) error {
-	if bytes.Equal(c.bucket, bucketShared) {
-		if _, err := tx.CreateBucketIfNotExists(bucketShared); err != nil {
-			return err
-		}
-	}
 	if c.record == nil {
 		return tx.Bucket(c.bucket).Delete(c.key)
 	}

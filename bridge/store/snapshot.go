@@ -85,14 +85,14 @@ func (s *Store) exchange(with *Snapshot) error {
 // maxBytes of records make a piece of a snapshot, which can be sent by itself.
 const maxBytes = 1 << 20
 
-// Pieces cuts a snapshot's records into pieces that DecodeRecords reads, each of some size,
-// for a reader of versions up to newest. A piece is valid until the next; an error is the last.
-func (s *Snapshot) Pieces(newest int) iter.Seq2[[]byte, error] {
+// Pieces cuts a snapshot's records into pieces that DecodeRecords reads, each of some size.
+// A piece is valid until the next; an error is the last.
+func (s *Snapshot) Pieces() iter.Seq2[[]byte, error] {
 	return func(yield func([]byte, error) bool) {
 		var piece []byte
 		for i, r := range s.Records {
 			var err error
-			if piece, err = AppendRecordAs(piece, r, newest); err != nil {
+			if piece, err = AppendRecord(piece, r); err != nil {
 				yield(nil, err)
 				return
 			}

@@ -4,8 +4,6 @@ import (
 	"encoding/binary"
 
 	"callboard/bridge/overlay/api"
-
-	"go.etcd.io/bbolt"
 )
 
 // minSharers is how many states a notification must make true for its reading to be stored apart from them.
@@ -186,12 +184,4 @@ func (x *index) dropUnused(all sharedReadings) {
 			x.put(bucketShared, k.bytes(), nil)
 		}
 	}
-}
-
-// dropShared deletes the bucket of shared readings, if there is one.
-func dropShared(tx *bbolt.Tx) error {
-	if tx.Bucket(bucketShared) == nil {
-		return nil
-	}
-	return tx.DeleteBucket(bucketShared)
 }

@@ -16,11 +16,12 @@ import (
 	"sync"
 	"time"
 
-	"go.etcd.io/bbolt"
-
 	"callboard/bridge/overlay/api"
+	"callboard/bridge/store/migration"
 	"callboard/internal/filelock"
 	"callboard/internal/wake"
+
+	"go.etcd.io/bbolt"
 )
 
 // Config says where a store is. Zero values are the defaults.
@@ -77,7 +78,8 @@ type Store struct {
 	lock   *filelock.Lock
 	marker *os.File
 	db     *bbolt.DB
-	found  bool // the database was there
+	found  bool         // the database was there
+	told   []api.Record // from bucketTold, until openTails has converted them
 	boot   string
 
 	mu         sync.Mutex
@@ -160,6 +162,7 @@ func (s *Store) open() (err error) {
 	case known && !s.found:
 		s.lose("spool.db is missing")
 	}
+	s.step()
 	used := s.batch > 0
 	for _, name := range tailNames {
 		info, err := os.Stat(s.path(name))
@@ -177,6 +180,7 @@ func (s *Store) open() (err error) {
 	if err := s.openTails(); err != nil {
 		return err
 	}
+	s.step()
 	s.incomplete = s.restored.Lost // until the broker has said how it goes on
 	return s.mark(marker{Incomplete: s.incomplete}, true)
 }
@@ -211,6 +215,11 @@ func versionError(version int) error {
 
 // openTails reads what was appended and did not come into the database.
 func (s *Store) openTails() error {
+	var converter migration.Converter
+	for _, r := range converter.Convert(s.told) {
+		s.restore(r)
+	}
+	s.told = nil
 	var batches []batch
 	for i, name := range tailNames {
 		read, end, damage := readTail(s.path(name))
@@ -244,7 +253,7 @@ func (s *Store) openTails() error {
 		if err := s.stopped(); err != nil {
 			return err
 		}
-		for _, r := range b.records {
+		for _, r := range converter.Convert(b.records) {
 			encoded, err := AppendRecord(nil, r)
 			if err != nil {
 				return err
@@ -260,9 +269,11 @@ func (s *Store) openTails() error {
 // On a full disk they stay, until it can be done.
 func (s *Store) settleTails() error {
 	s.makePlan()
+	s.step()
 	if s.bringToDisk() != nil {
 		return nil
 	}
+	s.step()
 	return s.emptyTails()
 }
 

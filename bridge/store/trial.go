@@ -7,8 +7,7 @@ import (
 	"callboard/player"
 )
 
-// A reading's trial is stored as one more Player message after those of the reading. Release 0.8
-// shares the format, as a standby or on NATS, and its clients skip messages that they do not know.
+// A reading's trial is stored as one more Player message after those of the reading.
 const (
 	trialSubtype = 250 // of an acknowledgement; Player has none such
 	trialSize    = 4

@@ -30,7 +30,7 @@ func TestChangesMergeLikeTheWholeBook(t *testing.T) {
 				changes, ok := Changes(confirmed, present)
 				ofChanges.Merge(State{Orders: changes})
 				ofWhole.Merge(State{Orders: present})
-				if diff := cmp.Diff(ofWhole.State().Keys(), ofChanges.State().Keys()); !ok || diff != "" {
+				if diff := cmp.Diff(ofWhole.State().Values(), ofChanges.State().Values()); !ok || diff != "" {
 					t.Fatalf("ok is %t, and the followers differ:\n%s", ok, diff)
 				}
 				if rapid.Bool().Draw(t, "answered") {

@@ -3,9 +3,9 @@ package holds
 import (
 	"fmt"
 	"maps"
-	"slices"
 	"testing"
 
+	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
 )
 
@@ -52,19 +52,19 @@ func TestRepetitionsOfAnAnonymousClientAreOneHold(t *testing.T) {
 	}
 }
 
-func FuzzParseKeys(f *testing.F) {
+func FuzzParseValues(f *testing.F) {
 	b := new(Book)
 	b.Add(*accept(b, "ada", "hold", "*").Hold)
 	b.Release("r0", nil, accept(b, "ada", "release", "r0").Release)
-	keys := slices.Sorted(maps.Keys(b.State().Keys()))
-	f.Add(keys[0], keys[1], keys[2])
-	f.Fuzz(func(t *testing.T, first, second, third string) {
-		state, _ := ParseKeys([]string{first, second, third})
+	state := b.State()
+	f.Add(api.EncodeValue(state.Seen), api.EncodeValue(state.Orders[0]))
+	f.Fuzz(func(t *testing.T, seen, order string) {
+		state, _ := ParseValues(api.Values{seenKey: seen, "b\t1": order})
 		b := new(Book)
 		b.Merge(state)
-		stored := b.State().Keys()
-		again, unread := ParseKeys(slices.Collect(maps.Keys(stored)))
-		if unread != nil || len(again.Orders) != len(b.State().Orders) {
+		stored := b.State().Values()
+		again, unread := ParseValues(stored)
+		if unread != nil || !maps.Equal(again.Values(), stored) || len(again.Orders) != len(b.State().Orders) {
 			t.Errorf("%v was read as %+v, without %v", stored, again, unread)
 		}
 	})

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/bridge/drive/stopkeys"
 	"callboard/bridge/robots/layout"
 )
 
@@ -31,7 +30,7 @@ func (h heirs) add(s *Server) {
 }
 
 // ofStop returns the robots that must send a stop. sure is false if they may not have the device.
-func (h heirs) ofStop(stop stopkeys.Stop) (robots []Robot, sure bool) {
+func (h heirs) ofStop(stop Stop) (robots []Robot, sure bool) {
 	device, known := layout.ParseDevice(stop.Device)
 	namesake, named := h.byName[stop.Robot]
 	if !known && named && (stop.Address == "" || stop.Address == namesake.Server.Address) {
@@ -52,7 +51,7 @@ func (h heirs) ofStop(stop stopkeys.Stop) (robots []Robot, sure bool) {
 
 // ofHold returns the robots that may be a held one: those that may have its devices, and its
 // namesake. inDoubt reports that one of them may be another robot.
-func (h heirs) ofHold(hold stopkeys.Hold) (robots []Robot, inDoubt bool) {
+func (h heirs) ofHold(hold Place) (robots []Robot, inDoubt bool) {
 	namesake, named := h.byName[hold.Robot]
 	if named && namesake.Server.Address == hold.Address && h.digest(namesake.Server) == hold.Layout {
 		return []Robot{namesake}, false

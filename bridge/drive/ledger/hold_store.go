@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"callboard/bridge/drive/holds"
-	"callboard/bridge/drive/stopkeys"
 )
 
 // StoreHold records the holds of a robot that has inherited. Calls for one robot
@@ -60,14 +59,14 @@ func (l *Ledger) writeHolds(ctx context.Context, robot string, server *serverHol
 
 // UnstoredHolds returns the holds that the store may lack, except those of a fleet's robots.
 // last has every robot of the present servers, whose pilots have ended.
-func (l *Ledger) UnstoredHolds(last []Legacy) (unstored []stopkeys.Hold) {
+func (l *Ledger) UnstoredHolds(last []Legacy) (unstored []StoredHold) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, legacy := range last {
 		if e := l.holds.find(legacy.Robot); e != nil && !legacy.Robot.Server.Fleet {
 			e.follow(legacy.Holds)
 			records := e.records()
-			if slices.ContainsFunc(records, func(h stopkeys.Hold) bool { return !e.server.records[h] }) {
+			if slices.ContainsFunc(records, func(h StoredHold) bool { return !e.server.records[h] }) {
 				unstored = append(unstored, records...)
 			}
 		}
@@ -76,7 +75,7 @@ func (l *Ledger) UnstoredHolds(last []Legacy) (unstored []stopkeys.Hold) {
 }
 
 // InheritHolds takes over the UnstoredHolds of a predecessor. Call it before Activate.
-func (l *Ledger) InheritHolds(records []stopkeys.Hold) {
+func (l *Ledger) InheritHolds(records []StoredHold) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.holds.left = append(l.holds.left, records...)

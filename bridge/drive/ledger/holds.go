@@ -5,15 +5,13 @@ import (
 	"maps"
 	"slices"
 	"strings"
-
-	"callboard/bridge/drive/stopkeys"
 )
 
 // holdBook tracks which robot each stored hold belongs to. The ledger's lock guards it.
 type holdBook struct {
 	servers map[string]*serverHolds // by address
-	left    []stopkeys.Hold         // of removed robots; they may not be stored
-	warned  map[stopkeys.Hold]bool
+	left    []StoredHold            // of removed robots; they may not be stored
+	warned  map[Place]bool
 }
 
 // serverHolds is the part of the ledger for one Player server.
@@ -25,11 +23,11 @@ type serverHolds struct {
 	entries map[Robot]*holdEntry
 	// records may be in the store, and certainly are if true. The next write removes those
 	// that no entry has. Until then, nobody inherits them.
-	records map[stopkeys.Hold]bool
+	records map[StoredHold]bool
 }
 
 // beginWrite returns the changes that the store lacks, and marks their records as uncertain.
-func (s *serverHolds) beginWrite() (add, remove []stopkeys.Hold) {
+func (s *serverHolds) beginWrite() (add, remove []StoredHold) {
 	outdated := maps.Clone(s.records)
 	for _, e := range s.entries {
 		for _, record := range e.records() {
@@ -46,7 +44,7 @@ func (s *serverHolds) beginWrite() (add, remove []stopkeys.Hold) {
 	return add, remove
 }
 
-func (s *serverHolds) endWrite(added, removed []stopkeys.Hold) {
+func (s *serverHolds) endWrite(added, removed []StoredHold) {
 	for _, h := range added {
 		if _, tracked := s.records[h]; tracked { // unless its robot was removed meanwhile
 			s.records[h] = true
@@ -69,18 +67,18 @@ func (b *holdBook) find(one Robot) *holdEntry {
 func (b *holdBook) enter(s *Server) {
 	server := b.servers[s.Address]
 	if server == nil {
-		server = &serverHolds{writing: make(chan struct{}, 1), entries: map[Robot]*holdEntry{}, records: map[stopkeys.Hold]bool{}}
+		server = &serverHolds{writing: make(chan struct{}, 1), entries: map[Robot]*holdEntry{}, records: map[StoredHold]bool{}}
 		b.servers[s.Address] = server
 	}
 	digest := s.Layout.Digest()
 	for i, one := range s.Layout.Robots {
-		place := stopkeys.Hold{Robot: one.Name, Address: s.Address, Devices: storablePatterns(one.Patterns), Layout: digest}
+		place := Place{Robot: one.Name, Address: s.Address, Devices: joinPatterns(one.Patterns), Layout: digest}
 		server.entries[Robot{s, i}] = &holdEntry{server: server, place: place}
 	}
 }
 
 // retire removes the entry of an ended robot, and returns the records of its holds, stored or not.
-func (b *holdBook) retire(legacy Legacy) []stopkeys.Hold {
+func (b *holdBook) retire(legacy Legacy) []StoredHold {
 	r := legacy.Robot
 	e := b.find(r)
 	if e == nil {
@@ -90,10 +88,10 @@ func (b *holdBook) retire(legacy Legacy) []stopkeys.Hold {
 	e.follow(legacy.Holds)
 	records := e.records()
 	if records != nil && r.Server.Fleet && e.server.records[records[0]] { // it moves with the fleet's claim
-		b.warned[records[0]] = true
+		b.warned[e.place] = true
 	}
 	// Nobody retries a release that is not stored, so the store decides.
-	maps.DeleteFunc(e.server.records, func(h stopkeys.Hold, _ bool) bool { return h.Robot == r.name() })
+	maps.DeleteFunc(e.server.records, func(h StoredHold, _ bool) bool { return h.Robot == r.name() })
 	return records
 }
 
@@ -101,7 +99,7 @@ func (b *holdBook) retire(legacy Legacy) []stopkeys.Hold {
 // and warns of each hold that none inherits. It requires l.mu.
 func (l *Ledger) assignHolds(ended []Legacy) {
 	b := &l.holds
-	var offered []stopkeys.Hold // only now: in a fleet, another broker may release them
+	var offered []StoredHold // only now: in a fleet, another broker may release them
 	for _, legacy := range ended {
 		if records := b.retire(legacy); legacy.Robot.Server.Fleet {
 			offered = append(offered, records...)
@@ -120,11 +118,11 @@ func (l *Ledger) assignHolds(ended []Legacy) {
 			fresh.add(s)
 		}
 	}
-	inherited := map[stopkeys.Hold]bool{}
-	for anchor, records := range byAnchor(slices.Concat(b.left, offered, inDoubt)) {
-		inherited[anchor] = l.bequeath(fresh, anchor, records)
+	inherited := map[Place]bool{}
+	for place, records := range byPlace(slices.Concat(b.left, offered, inDoubt)) {
+		inherited[place] = l.bequeath(fresh, place, records)
 	}
-	isInherited := func(h stopkeys.Hold) bool { return inherited[h.Anchor()] }
+	isInherited := func(h StoredHold) bool { return inherited[h.Place] }
 	b.left = slices.DeleteFunc(b.left, isInherited)
 	b.warn(l.config.Logger, slices.Concat(b.left, slices.DeleteFunc(offered, isInherited)))
 	for _, legacy := range ended {
@@ -135,28 +133,28 @@ func (l *Ledger) assignHolds(ended []Legacy) {
 	}
 }
 
-func byAnchor(records []stopkeys.Hold) map[stopkeys.Hold][]stopkeys.Hold {
-	groups := map[stopkeys.Hold][]stopkeys.Hold{}
+func byPlace(records []StoredHold) map[Place][]StoredHold {
+	groups := map[Place][]StoredHold{}
 	for _, h := range records {
-		if !slices.Contains(groups[h.Anchor()], h) {
-			groups[h.Anchor()] = append(groups[h.Anchor()], h)
+		if !slices.Contains(groups[h.Place], h) {
+			groups[h.Place] = append(groups[h.Place], h)
 		}
 	}
 	return groups
 }
 
 // untracked returns the records that belong to no server of the ledger.
-func (b *holdBook) untracked(stored []stopkeys.Hold) []stopkeys.Hold {
-	tracked := map[stopkeys.Hold]bool{}
+func (b *holdBook) untracked(stored []StoredHold) []StoredHold {
+	tracked := map[StoredHold]bool{}
 	for _, server := range b.servers {
 		for h := range server.records {
 			tracked[h] = true
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(stored), func(h stopkeys.Hold) bool { return tracked[h] })
+	return slices.DeleteFunc(slices.Clone(stored), func(h StoredHold) bool { return tracked[h] })
 }
 
-func (b *holdBook) inDoubt() (records []stopkeys.Hold) {
+func (b *holdBook) inDoubt() (records []StoredHold) {
 	for _, server := range b.servers {
 		for _, e := range server.entries {
 			records = append(records, e.inDoubt...)
@@ -173,42 +171,38 @@ func namesOf(robots []Robot) string {
 	return strings.Join(names, ", ")
 }
 
-// bequeath passes the records of an anchor to its heirs, and reports whether there are any.
-// Without the anchor itself, they hold nobody, and the heirs' next write removes them.
-func (l *Ledger) bequeath(candidates heirs, anchor stopkeys.Hold, records []stopkeys.Hold) bool {
-	robots, inDoubt := candidates.ofHold(anchor)
-	isHeld := slices.Contains(records, anchor)
-	if inDoubt && isHeld {
+// bequeath passes the records of a place to its heirs, and reports whether there are any.
+func (l *Ledger) bequeath(candidates heirs, place Place, records []StoredHold) bool {
+	robots, inDoubt := candidates.ofHold(place)
+	if inDoubt {
 		l.config.Logger.Warn("a held robot cannot be identified for certain, so all that may be it are held; check the holds",
-			"robot", anchor.Robot, "player", anchor.Address, "held", namesOf(robots))
+			"robot", place.Robot, "player", place.Address, "held", namesOf(robots))
 	}
 	for _, one := range robots {
 		e := l.holds.find(one)
 		for _, h := range records {
 			e.server.records[h] = false
 		}
-		list := holdsOf(anchor, records)
-		if inDoubt || one.name() != anchor.Robot {
+		list := holdsOf(records)
+		if inDoubt || one.name() != place.Robot {
 			list = list.AfterRename()
 		}
-		if isHeld {
-			e.set(e.holds.With(list...).ByAge())
-		}
-		if isHeld && inDoubt && !one.Server.Fleet {
+		e.set(e.holds.With(list...).ByAge())
+		if inDoubt && !one.Server.Fleet {
 			e.inDoubt = append(e.inDoubt, records...)
 		}
 	}
 	return len(robots) > 0
 }
 
-// warn logs each of the holds without a robot once.
-func (b *holdBook) warn(log *slog.Logger, orphans []stopkeys.Hold) {
-	warned := map[stopkeys.Hold]bool{}
+// warn logs each held robot that is missing once.
+func (b *holdBook) warn(log *slog.Logger, orphans []StoredHold) {
+	warned := map[Place]bool{}
 	for _, h := range orphans {
-		if h.Detail == "" && !b.warned[h] && !warned[h] {
+		if !b.warned[h.Place] && !warned[h.Place] {
 			log.Warn("a hold remains for a robot that this broker does not read; if another broker reads it, hold it there", "robot", h.Robot, "player", h.Address)
 		}
-		warned[h] = true
+		warned[h.Place] = true
 	}
 	b.warned = warned
 }

@@ -8,7 +8,6 @@ import (
 	"sync"
 
 	"callboard/bridge/drive/holds"
-	"callboard/bridge/drive/stopkeys"
 	"callboard/bridge/robots/layout"
 )
 
@@ -16,18 +15,18 @@ import (
 type StopStore interface {
 	// Record sets or clears stops on behalf of a robot. A motion that must end with a
 	// stop starts only after they are set. Calls for one robot never overlap.
-	Record(ctx context.Context, robot string, stops []stopkeys.Stop, set bool) error
+	Record(ctx context.Context, robot string, stops []Stop, set bool) error
 	// Owed returns the stops that are set, by any broker. A standby calls it once it is active.
-	Owed() []stopkeys.Stop
+	Owed() []Stop
 }
 
 // HoldStore durably records holds. It must be safe for concurrent use.
 type HoldStore interface {
 	// Record adds and removes holds, all or none, for a robot's Player server. Calls for one
 	// server never overlap.
-	Record(ctx context.Context, robot string, add, remove []stopkeys.Hold) error
+	Record(ctx context.Context, robot string, add, remove []StoredHold) error
 	// Holds returns the holds that are stored, by any broker. A standby calls it once it is active.
-	Holds() []stopkeys.Hold
+	Holds() []StoredHold
 	// Caveat says why a robot's stored hold may not survive a takeover now, or is "".
 	Caveat(robot string) string
 }
@@ -85,8 +84,8 @@ type Ledger struct {
 func New(c Config) *Ledger {
 	return &Ledger{
 		config: c,
-		stops:  stopBook{due: map[Robot][]stopkeys.Stop{}, warned: map[stopkeys.Stop]bool{}},
-		holds:  holdBook{servers: map[string]*serverHolds{}, warned: map[stopkeys.Hold]bool{}},
+		stops:  stopBook{due: map[Robot][]Stop{}, warned: map[Stop]bool{}},
+		holds:  holdBook{servers: map[string]*serverHolds{}, warned: map[Place]bool{}},
 	}
 }
 

@@ -5,18 +5,17 @@ import (
 	"context"
 	"slices"
 
-	"callboard/bridge/drive/stopkeys"
 	"callboard/bridge/robots/layout"
 	"callboard/player"
 )
 
 // stopBook tracks which robot must send each owed stop. The ledger's lock guards it.
 type stopBook struct {
-	due    map[Robot][]stopkeys.Stop // has every robot that assignStops has seen
-	warned map[stopkeys.Stop]bool
+	due    map[Robot][]Stop // has every robot that assignStops has seen
+	warned map[Stop]bool
 }
 
-func (b *stopBook) add(r Robot, stops ...stopkeys.Stop) {
+func (b *stopBook) add(r Robot, stops ...Stop) {
 	for _, s := range stops {
 		if !slices.Contains(b.due[r], s) {
 			b.due[r] = append(b.due[r], s)
@@ -26,8 +25,8 @@ func (b *stopBook) add(r Robot, stops ...stopkeys.Stop) {
 
 // settled returns the stops that may be cleared once a robot has stopped. If robots
 // share a stop, the last one clears it.
-func (b *stopBook) settled(r Robot) []stopkeys.Stop {
-	b.due[r] = slices.DeleteFunc(b.due[r], func(s stopkeys.Stop) bool {
+func (b *stopBook) settled(r Robot) []Stop {
+	b.due[r] = slices.DeleteFunc(b.due[r], func(s Stop) bool {
 		for other, stops := range b.due {
 			if other != r && slices.Contains(stops, s) {
 				return true
@@ -39,7 +38,7 @@ func (b *stopBook) settled(r Robot) []stopkeys.Stop {
 }
 
 // retire forgets ended robots, and returns the stops that they still owe.
-func (b *stopBook) retire(ended []Legacy) (left []stopkeys.Stop) {
+func (b *stopBook) retire(ended []Legacy) (left []Stop) {
 	for _, legacy := range ended {
 		if legacy.OwesStop {
 			left = append(left, b.due[legacy.Robot]...)
@@ -73,35 +72,35 @@ func (l *Ledger) ClearStops(ctx context.Context, r Robot) error {
 	return nil
 }
 
-func (l *Ledger) recordStops(ctx context.Context, r Robot, stops []stopkeys.Stop, set bool) error {
+func (l *Ledger) recordStops(ctx context.Context, r Robot, stops []Stop, set bool) error {
 	if l.config.Stops == nil {
 		return nil
 	}
 	return l.config.Stops.Record(ctx, r.name(), stops, set)
 }
 
-func stopsOf(r Robot, listed []player.Addr) (stops []stopkeys.Stop) {
+func stopsOf(r Robot, listed []player.Addr) (stops []Stop) {
 	for _, a := range listed {
 		if !layout.Movable(a.Interf) {
 			continue
 		}
 		if index, ok := r.Server.Layout.Stopper(a); ok && index == r.Index {
-			stops = append(stops, stopkeys.Stop{Robot: r.name(), Address: r.Server.Address, Device: a.String()})
+			stops = append(stops, Stop{Robot: r.name(), Address: r.Server.Address, Device: a.String()})
 		}
 	}
 	if len(stops) == 0 {
-		return []stopkeys.Stop{{Robot: r.name(), Address: r.Server.Address}}
+		return []Stop{{Robot: r.name(), Address: r.Server.Address}}
 	}
 	return stops
 }
 
 // assignStops gives the stored stops and those in left to the robots that are new, and
 // warns of each stop that may not reach its device. It requires l.mu.
-func (l *Ledger) assignStops(left []stopkeys.Stop) {
+func (l *Ledger) assignStops(left []Stop) {
 	b := &l.stops
 	all := newHeirs()
 	fresh := map[Robot]bool{}
-	assigned := map[stopkeys.Stop]bool{}
+	assigned := map[Stop]bool{}
 	for _, s := range l.servers {
 		all.add(s)
 		for _, r := range s.robots() {

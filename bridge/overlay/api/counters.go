@@ -174,7 +174,7 @@ func CountedRecord(r Record, now Instant) bool {
 	case *SessionRecord:
 		c.session(r.Session)
 		c.epoch(r.Epoch)
-	case *ToldRecord:
+	case *RosterRecord:
 		c.number(r.Version)
 	case *SubscriptionRecord:
 		c.number(r.Born)

@@ -5,8 +5,8 @@ import "callboard/subscribe/protocol"
 // Record is a change of what must outlive a crash. Replaying all records in
 // order by Restore rebuilds the state; so does replaying a state that a store
 // has condensed: Stamp, Sessions, Subscriptions, Entries, their Subscriptions,
-// Givens and Gaps by number, then what is true of states. The types of this file
-// are all there are.
+// Givens and Gaps by number, then what is true of states. Tasks and
+// values have records too.
 type Record interface{ record() }
 
 // StampRecord has the broker's present stamp.
@@ -130,25 +130,20 @@ type StatesEnded struct {
 	ID     string // "": of all that the key has
 }
 
-// ToldRecord stores an edge's copy of Source's roster: its Version if Robot is empty,
-// and otherwise whether Robot is listed (Away). Records with a Client come from older
-// releases and are ignored.
-//
-// Reserved values of Source store owed stops, the highest numbers sent, and forks of
-// sequences, in a form that older releases can open.
-type ToldRecord struct {
-	Client  string
-	Source  BrokerID
-	Version uint64
-	Robot   string
-	Away    bool
+// RosterRecord stores an edge's copy of Source's roster: its Version if Robot is empty,
+// and otherwise whether Robot is listed.
+type RosterRecord struct {
+	Source   BrokerID
+	Version  uint64
+	Robot    string
+	IsListed bool
 }
 
 func (*StateRecord) record() {}
 
 func (*StatesEnded) record() {}
 
-func (*ToldRecord) record() {}
+func (*RosterRecord) record() {}
 
 func (*StampRecord) record() {}
 

@@ -272,8 +272,8 @@ func (d *Dialect) keep(text *[]byte) {
 	}
 }
 
-// pack packs the scan and the selected values of a notification, if they came as JSON:
-// from a broker of 0.8, or from one with a NATS store.
+// pack packs the scan and the selected values of a notification, if they came as JSON,
+// as from a store of an earlier release.
 func pack(n *protocol.Notify) protocol.Notify {
 	packed := *n
 	if n.Interface == "laser" || n.Interface == "ranger" {

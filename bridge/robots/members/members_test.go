@@ -4,28 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"callboard/subscribe/view"
-
 	"github.com/google/go-cmp/cmp"
 )
-
-func TestKeys(t *testing.T) {
-	local := Local{Robot: "r0", World: "a\tb", Address: "host:6665", Devices: "laser:* position2d:0"}
-	for _, want := range []Record{
-		{Member: Member{Robot: "r1", Broker: "b", HasPose: true}},
-		{Route: Route{"b", "c"}},
-		{Sensor: Sensor{Of: local, Source: view.Source{Name: "laser:1", Directions: view.Directions{1 << 63}}}},
-		{Forgotten: local},
-	} {
-		got, ok := Parse(want.Key())
-		if diff := cmp.Diff(want, got); !ok || diff != "" || strings.Contains(want.Key(), "\t") {
-			t.Errorf("%s: %s", want.Key(), diff)
-		}
-	}
-	if _, ok := Parse(`#hold {"robot":"r0"}`); ok {
-		t.Error("a hold was parsed")
-	}
-}
 
 func TestRoutesAndWitnesses(t *testing.T) {
 	n := Network{

@@ -1,12 +1,5 @@
 package members
 
-// ROSRobot is a robot of a ROS bridge, or a part of its identity.
-type ROSRobot struct {
-	Of       Local  `json:"of"`               // with the bridge's address
-	Identity string `json:"identity"`         // as its source encodes it
-	Offset   int    `json:"offset,omitempty"` // of the part, in characters
-}
-
 // Bridge is a ROS bridge of the configuration.
 type Bridge struct {
 	Address, World string
@@ -20,7 +13,7 @@ type Identities interface {
 	Remember(robot, identity string) error
 }
 
-// Has reports whether a stored robot is still configured as it was.
-func (b Bridge) Has(r ROSRobot) bool {
-	return r.Of.Address == b.Address && r.Of.World == b.World && (b.Robot == "" || b.Robot == r.Of.Robot)
+// Has reports whether a stored robot, with its bridge's address, is still configured as it was.
+func (b Bridge) Has(r Local) bool {
+	return r.Address == b.Address && r.World == b.World && (b.Robot == "" || b.Robot == r.Robot)
 }

@@ -2,7 +2,8 @@ package members
 
 import "slices"
 
-// Route lists the brokers that lead from this one to another, which is last.
+// Route lists the brokers that lead from this one to another, which is last. It is a value of
+// api.SpaceRoutes, with that broker as its key.
 type Route []string
 
 // Broker returns the broker that the route leads to.

@@ -27,29 +27,3 @@ func (e *Entry) Encode(part string, value any, equal func(a, b any) bool) (strin
 	e.encoded[part] = encodedValue{value: value, text: text}
 	return text, nil
 }
-
-// keyCache has the keys of one record. The zero value has those of the empty record.
-type keyCache struct {
-	record Record
-	header []string
-	byPart map[string][]string
-}
-
-// keysOf is Record.Keys, but encodes only what differs from the previous call's record.
-func (c *keyCache) keysOf(r Record) (keys []string) {
-	if !r.hasSameHeader(c.record) {
-		*c = keyCache{header: r.headerKeys()}
-	}
-	if c.byPart == nil {
-		c.byPart = map[string][]string{}
-	}
-	keys = append(keys, c.header...)
-	for name, text := range r.Parts {
-		if previous, found := c.record.Parts[name]; !found || text != previous {
-			c.byPart[name] = r.partKeys(name)
-		}
-		keys = append(keys, c.byPart[name]...)
-	}
-	c.record = r
-	return keys
-}

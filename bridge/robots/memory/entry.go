@@ -1,30 +1,34 @@
 package memory
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"sync"
 	"sync/atomic"
+
+	"callboard/bridge/overlay/api"
 )
 
-// Store keeps the keys of records. It must be safe for concurrent use.
+// Store keeps the values of records. It must be safe for concurrent use.
 type Store interface {
-	// Keys returns the keys that an earlier owner has left, and perhaps keys of other kinds.
-	Keys() []string
-	// Write adds the keys that are true and removes the others, all or none. After an error, it
-	// may still have done so.
-	Write(ctx context.Context, changes map[string]bool) error
+	// Values returns the values that an earlier owner has left.
+	Values() api.Values
+	// Write stores changes, all or none. After an error, it may still have done so.
+	Write(ctx context.Context, changes api.Values) error
 }
+
+// uncertain stands for a value that a failed or unfinished write may have changed. It is no JSON.
+const uncertain = "?"
 
 // Entry is a record, and what a store has of it. The zero value is empty. It is safe for concurrent use.
 type Entry struct {
 	mu      sync.Mutex
 	record  Record
-	stored  map[string]bool // these keys may be in the store, and certainly are if true
-	isDirty atomic.Bool     // written with mu
+	stored  api.Values  // what the store has
+	isDirty atomic.Bool // written with mu
 
 	encoded map[string]encodedValue // by part; see Encode
-	keys    keyCache
 }
 
 // Record returns the record. The caller must not change its contents.
@@ -48,42 +52,33 @@ func (e *Entry) Set(r Record) {
 func (e *Entry) HasChanged() bool { return e.isDirty.Load() }
 
 // beginWrite returns the changes that the store lacks, and marks their keys as uncertain.
-func (e *Entry) beginWrite() map[string]bool {
+func (e *Entry) beginWrite() api.Values {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if !e.isDirty.Load() {
 		return nil
 	}
 	e.isDirty.Store(false)
-	changes := map[string]bool{}
-	for key := range e.stored {
-		changes[key] = false
-	}
-	for _, key := range e.keys.keysOf(e.record) {
-		changes[key] = true
-		if e.stored[key] {
-			delete(changes, key)
-		}
-	}
+	changes := e.stored.ChangesTo(e.record.Values())
 	if e.stored == nil {
-		e.stored = map[string]bool{}
+		e.stored = api.Values{}
 	}
 	for key := range changes {
-		e.stored[key] = false
+		e.stored[key] = uncertain
 	}
 	return changes
 }
 
-func (e *Entry) endWrite(changes map[string]bool, err error) {
+func (e *Entry) endWrite(changes api.Values, err error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if err != nil {
 		e.isDirty.Store(true)
 		return
 	}
-	for key, isAdded := range changes {
-		e.stored[key] = true
-		if !isAdded {
+	for key, value := range changes {
+		e.stored[key] = value
+		if value == "" {
 			delete(e.stored, key)
 		}
 	}
@@ -91,12 +86,12 @@ func (e *Entry) endWrite(changes map[string]bool, err error) {
 
 type entryChanges struct {
 	entry   *Entry
-	changes map[string]bool
+	changes api.Values
 }
 
 // Write brings a store up to date for some entries, in one write. Calls for an entry must not overlap.
 func Write(ctx context.Context, store Store, entries []*Entry) error {
-	all := map[string]bool{}
+	all := api.Values{}
 	var pending []entryChanges
 	for _, e := range entries {
 		if changes := e.beginWrite(); len(changes) > 0 {
@@ -104,8 +99,8 @@ func Write(ctx context.Context, store Store, entries []*Entry) error {
 		}
 	}
 	for _, p := range pending {
-		for key, isAdded := range p.changes {
-			all[key] = all[key] || isAdded // a robot may be removed and added again
+		for key, value := range p.changes {
+			all[key] = cmp.Or(value, all[key]) // a robot may be removed and added again
 		}
 	}
 	if len(all) == 0 {

@@ -5,61 +5,60 @@ import (
 	"errors"
 	"maps"
 	"math/rand/v2"
-	"slices"
 	"strconv"
 	"strings"
 	"testing"
 
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots/members"
 	"callboard/subscribe/view"
 
 	"github.com/google/go-cmp/cmp"
 )
 
-func TestLargeRecordIsStoredInPieces(t *testing.T) {
+func TestRecordIsDecodedWhole(t *testing.T) {
 	long := strings.Repeat("\t<ü\"", 9000) + "end"
 	want := Record{Of: members.Local{Robot: "r0", Address: "a:1"}, Forgotten: true, ROS: long}
 	want.Sensors = []view.Source{{Name: "laser:0"}}
-	want.Parts = map[string]string{"long": long, "short": "1"}
-	keys := want.Keys()
-	for _, key := range keys {
-		if len(key) > 32<<10 || strings.Contains(key, "\t") || !IsKey(key) {
-			t.Errorf("no store takes the key %.80q of %d bytes", key, len(key))
-		}
-	}
-	entries := Decode(append(keys, "r0", members.Record{Route: members.Route{"b"}}.Key()))
+	want.Parts = map[string]string{"long": api.EncodeValue(long), "short": "1"}
+	values := want.Values()
+	values["r0"] = "1"
+	entries, unread := Decode(values)
 	if len(entries) != 1 || !cmp.Equal(want, entries[0].Record()) {
 		t.Errorf("%d records came back, or another one", len(entries))
+	}
+	if unread == nil || !strings.Contains(unread.Error(), `key "r0"`) {
+		t.Errorf("an invalid key gave the error %v", unread)
 	}
 }
 
 func FuzzDecode(f *testing.F) {
-	for _, key := range (Record{Of: members.Local{Robot: "r0"}, Forgotten: true, ROS: "x", Parts: map[string]string{"a": "1"}}).Keys() {
-		f.Add(key)
+	for key, value := range (Record{Of: members.Local{Robot: "r0"}, Forgotten: true, ROS: "x", Parts: map[string]string{"a": "1"}}).Values() {
+		f.Add(key, value)
 	}
-	f.Fuzz(func(t *testing.T, key string) {
-		if entries := Decode([]string{key}); (len(entries) == 1) != IsKey(key) {
-			t.Errorf("%d records", len(entries))
+	f.Fuzz(func(t *testing.T, key, value string) {
+		if entries, unread := Decode(api.Values{key: value}); len(entries) != 1 && unread == nil {
+			t.Errorf("%d records, and no error", len(entries))
 		}
 	})
 }
 
 // flakyStore fails before or after some of its writes.
 type flakyStore struct {
-	keys   map[string]bool
+	values api.Values
 	random *rand.Rand
 	writes int
 }
 
-func (s *flakyStore) Keys() []string { return slices.Sorted(maps.Keys(s.keys)) }
+func (s *flakyStore) Values() api.Values { return s.values }
 
-func (s *flakyStore) Write(_ context.Context, changes map[string]bool) error {
+func (s *flakyStore) Write(_ context.Context, changes api.Values) error {
 	s.writes++
 	if s.random.IntN(3) == 0 {
 		return errors.New("refused")
 	}
-	maps.Copy(s.keys, changes)
-	maps.DeleteFunc(s.keys, func(_ string, isStored bool) bool { return !isStored })
+	maps.Copy(s.values, changes)
+	maps.DeleteFunc(s.values, func(_, value string) bool { return value == "" })
 	if s.random.IntN(3) == 0 {
 		return errors.New("no reply")
 	}
@@ -67,7 +66,7 @@ func (s *flakyStore) Write(_ context.Context, changes map[string]bool) error {
 }
 
 func TestStoreMirrorsTheRecordDespiteErrors(t *testing.T) {
-	store := &flakyStore{keys: map[string]bool{}, random: rand.New(rand.NewPCG(1, 2))}
+	store := &flakyStore{values: api.Values{}, random: rand.New(rand.NewPCG(1, 2))}
 	entries := []*Entry{{}}
 	for range 500 {
 		record := Record{Of: members.Local{Robot: "r0"}, Parts: map[string]string{"a": strconv.Itoa(store.random.IntN(3))}}
@@ -75,8 +74,8 @@ func TestStoreMirrorsTheRecordDespiteErrors(t *testing.T) {
 		if Write(t.Context(), store, entries) != nil {
 			continue
 		}
-		if !slices.Equal(store.Keys(), record.Keys()) {
-			t.Fatalf("the store has %q, want %q", store.Keys(), record.Keys())
+		if !maps.Equal(store.Values(), record.Values()) {
+			t.Fatalf("the store has %q, want %q", store.Values(), record.Values())
 		}
 		writes := store.writes
 		entries[0].Set(record)
@@ -116,7 +115,7 @@ func TestAssign(t *testing.T) {
 
 func TestStoreFollowsEachFieldAndPart(t *testing.T) {
 	random := rand.New(rand.NewPCG(1, 2))
-	store := &flakyStore{keys: map[string]bool{}, random: random}
+	store := &flakyStore{values: api.Values{}, random: random}
 	entry := new(Entry)
 	var record Record
 	changes := []func(text string){
@@ -130,9 +129,9 @@ func TestStoreFollowsEachFieldAndPart(t *testing.T) {
 	for range 500 {
 		changes[random.IntN(len(changes))](strconv.Itoa(random.IntN(3)))
 		entry.Set(record)
-		want := slices.Sorted(slices.Values(record.Keys()))
-		if Write(t.Context(), store, []*Entry{entry}) == nil && !slices.Equal(store.Keys(), want) {
-			t.Fatalf("the store has %q, want %q", store.Keys(), want)
+		want := record.Values()
+		if Write(t.Context(), store, []*Entry{entry}) == nil && !maps.Equal(store.Values(), want) {
+			t.Fatalf("the store has %q, want %q", store.Values(), want)
 		}
 	}
 }

@@ -4,8 +4,6 @@ import (
 	"container/list"
 	"fmt"
 	"slices"
-	"strconv"
-	"strings"
 )
 
 const (
@@ -14,37 +12,15 @@ const (
 	receiptWeight = 16      // of a receipt beside its ids, which weigh 1 each
 )
 
-// Receipt lists the ids of readings that were tested together.
+// Receipt lists the ids of readings that were tested together. It is a value of api.SpaceReceipts.
 type Receipt struct {
-	Stream uint64 // the Hash of a publisher and a robot
-	IDs    []uint64
-	At     uint64 // µs, Unix
+	Stream uint64   `json:"stream"` // the Hash of a publisher and a robot
+	IDs    []uint64 `json:"ids"`    // at least one
+	At     uint64   `json:"at"`     // µs, Unix
 }
 
-// Key returns the stored form of Stream and IDs.
-func (r *Receipt) Key() string {
-	key := fmt.Appendf(nil, "%x", r.Stream)
-	for _, id := range r.IDs {
-		key = strconv.AppendUint(append(key, ' '), id, 16)
-	}
-	return string(key)
-}
-
-// ParseReceipt is the inverse of Key. It returns nil for any other string.
-func ParseReceipt(key string, at uint64) *Receipt {
-	var all []uint64
-	for word := range strings.SplitSeq(key, " ") {
-		n, err := strconv.ParseUint(word, 16, 64)
-		if err != nil {
-			return nil
-		}
-		all = append(all, n)
-	}
-	if len(all) < 2 {
-		return nil
-	}
-	return &Receipt{Stream: all[0], IDs: all[1:], At: at}
-}
+// Key identifies the receipt, because no two of a stream share an id.
+func (r *Receipt) Key() string { return fmt.Sprintf("%x %x", r.Stream, r.IDs[0]) }
 
 // Ledger remembers the latest ids of each stream. The zero value is ready.
 type Ledger struct {

@@ -3,7 +3,6 @@ package published
 import (
 	"encoding/json"
 	"fmt"
-	"reflect"
 	"strings"
 	"testing"
 
@@ -92,9 +91,6 @@ func FuzzParse(f *testing.F) {
 func TestLedger(t *testing.T) {
 	var l Ledger
 	quiet := &Receipt{Stream: 1, IDs: []uint64{7, 1 << 63}}
-	if got := ParseReceipt(quiet.Key(), 0); !reflect.DeepEqual(got, quiet) {
-		t.Errorf("stored as %+v", got)
-	}
 	l.Add(quiet)
 	for id := range uint64(window + 1) {
 		l.Add(&Receipt{Stream: 2, IDs: []uint64{id}, At: 1})

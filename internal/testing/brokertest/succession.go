@@ -14,10 +14,10 @@ import (
 	"time"
 
 	"callboard/bridge/config"
+	"callboard/bridge/drive/ledger"
 	"callboard/bridge/extensions/nats/natsconn"
 	"callboard/bridge/extensions/nats/natstest"
 	"callboard/bridge/extensions/nats/pool"
-	"callboard/bridge/overlay"
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/store"
 	callboard "callboard/clients/go"
@@ -122,30 +122,27 @@ func (s *Succession) RemoveFromFleet() {
 	s.Must(s.Bucket.Remove(s.Ctx, board.Servers()))
 }
 
+// KeepOnlyNameInClaim rewrites the claim as release 0.3 stored it, with a stop that is owed to r0.
 func (s *Succession) KeepOnlyNameInClaim() {
 	entry, err := s.Claims.Get(s.Ctx, "claim."+natsconn.Key(s.Address))
 	s.Must(err)
 	var c struct {
-		Broker string   `json:"broker"`
-		Turn   uint64   `json:"turn"`
-		Owed   []string `json:"owed"`
+		Owner string
+		Turn  uint64
 	}
 	s.Must(json.Unmarshal(entry.Value(), &c))
-	c.Owed = slices.DeleteFunc(c.Owed, func(key string) bool { return key != "r0" })
-	value, err := json.Marshal(c)
-	s.Must(err)
-	_, err = s.Claims.Put(s.Ctx, entry.Key(), value)
+	_, err = s.Claims.Put(s.Ctx, entry.Key(), fmt.Appendf(nil, `{"broker":%q,"turn":%d,"owed":["r0"]}`, c.Owner, c.Turn))
 	s.Must(err)
 }
 
+// KeepOnlyNameInStore replaces the stored stops by one that names only r0, as those of release 0.3 do.
 func (s *Succession) KeepOnlyNameInStore() {
 	store, err := store.Open(store.Config{Dir: s.Active.DataDir(), Broker: "a"})
 	s.Must(err)
-	for _, r := range store.Restored().Records {
-		if key, _, ok := overlay.ParseStopRecord(r); ok && key != "r0" {
-			store.Append([]api.Record{overlay.NewStopRecord(key, false)})
-		}
-	}
+	stored := api.Spaces{}
+	stored.Restore(store.Restored().Records, api.SpaceStops)
+	stop := ledger.StoredStop{Stop: ledger.Stop{Robot: "r0"}, IsOwed: true}
+	store.Append(stored[api.SpaceStops].ChangesTo(api.Values{stop.Key(): api.EncodeValue(stop)}).Records(api.SpaceStops))
 	s.Must(store.Close())
 }
 

@@ -83,8 +83,8 @@ func summarize(records []api.Record) (s summary) {
 // startsWith reports whether seed is a prefix of records.
 func startsWith(records, seed []api.Record) bool {
 	return len(records) >= len(seed) && slices.EqualFunc(records[:len(seed)], seed, func(a, b api.Record) bool {
-		x, errA := store.AppendRecordAs(nil, a, store.SharedVersion)
-		y, errB := store.AppendRecordAs(nil, b, store.SharedVersion)
+		x, errA := store.AppendRecord(nil, a)
+		y, errB := store.AppendRecord(nil, b)
 		return errA == nil && errB == nil && bytes.Equal(x, y)
 	})
 }

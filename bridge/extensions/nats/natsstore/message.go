@@ -29,7 +29,7 @@ type header struct {
 
 // with returns the message that has this header and a body.
 func (h header) with(body []byte) []byte {
-	b := append(make([]byte, 0, headerSize+len(body)), store.SharedVersion, byte(h.kind))
+	b := append(make([]byte, 0, headerSize+len(body)), store.FormatVersion, byte(h.kind))
 	b = binary.BigEndian.AppendUint64(b, h.term)
 	b = binary.BigEndian.AppendUint64(b, h.index)
 	return append(b, body...)

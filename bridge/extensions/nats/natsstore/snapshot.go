@@ -146,7 +146,7 @@ func (t *Term) snapshot(ctx context.Context, stream, objects jetstream.Stream, a
 		return err
 	}
 	object, size := []io.Reader{bytes.NewReader(at.last.with(nil))}, uint64(0)
-	for piece, err := range all.Pieces(store.SharedVersion) {
+	for piece, err := range all.Pieces() {
 		if err != nil {
 			return err
 		}

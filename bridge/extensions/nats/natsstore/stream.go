@@ -18,6 +18,7 @@ import (
 	"callboard/bridge/extensions/nats/natsconn"
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/store"
+	"callboard/bridge/store/migration"
 	"callboard/internal/deadline"
 	"callboard/internal/metric"
 
@@ -53,10 +54,11 @@ type Stream struct {
 	origin string // identifies the stream to the cache
 	quota  quota
 
-	at       position
-	cached   bool     // the cache is what the stream leads to; until the first batch it has what it had before
-	lost     bool     // the stream has lost its end, and no broker has gone on since
-	follower Follower // has restored all that the cache has; nil: nobody has
+	at        position
+	cached    bool                // the cache is what the stream leads to; until the first batch it has what it had before
+	lost      bool                // the stream has lost its end, and no broker has gone on since
+	converter migration.Converter // has read the messages of earlier formats that the cache has
+	follower  Follower            // has restored all that the cache has; nil: nobody has
 
 	mu     sync.Mutex
 	status Status
@@ -278,6 +280,7 @@ func (s *Stream) applyBatch(batch []byte, end position) error {
 		}
 		records = nil
 	}
+	records = s.converter.Convert(records)
 	s.mu.Lock()
 	if number := s.config.Cache.Append(records); s.ends != nil {
 		s.ends[number] = end
@@ -291,9 +294,12 @@ func (s *Stream) applyBatch(batch []byte, end position) error {
 
 // replaceCache has the cache begin anew with records.
 func (s *Stream) replaceCache(records []api.Record) error {
+	var converter migration.Converter
+	records = converter.Convert(records)
 	if err := s.claimCache(records); err != nil {
 		return err
 	}
+	s.converter = converter
 	s.follower = nil
 	err := s.config.Cache.Replace(&store.Snapshot{Records: records})
 	s.cached = err == nil

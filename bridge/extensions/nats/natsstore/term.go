@@ -91,7 +91,7 @@ func (t *Term) Append(records []api.Record) (batch uint64) {
 
 func (t *Term) encode(records []api.Record) {
 	for _, r := range records {
-		more, err := store.AppendRecordAs(t.open, r, store.SharedVersion)
+		more, err := store.AppendRecord(t.open, r)
 		if err != nil {
 			t.stream.log.Error("a record cannot be stored", "error", err)
 			continue

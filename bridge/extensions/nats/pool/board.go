@@ -9,6 +9,7 @@ import (
 
 	"callboard/bridge/config"
 	"callboard/bridge/extensions/nats/natsconn"
+	"callboard/bridge/overlay/api"
 )
 
 // Board is what a fleet's bucket says, as of some revision. Its maps are by what stands
@@ -38,8 +39,8 @@ type claim struct {
 	// Configured says that the broker's own configuration lists the server. It is not the
 	// fleet's then, whether that broker lives or not (E5).
 	Configured bool `json:"listed,omitempty"`
-	// Owed lists the keys of the stops that are owed and of the holds; see package stopkeys. Each new claim inherits it.
-	Owed []string `json:"owed,omitempty"`
+	// Values has the stops that are owed, the holds and the robots' records. Each new claim inherits them.
+	Values api.Spaces `json:"values,omitempty"`
 
 	revision uint64 // 0: there was never one
 	version  uint64 // frame.Version of its writer; 0 up to release 0.9
@@ -72,8 +73,8 @@ func (b *Board) take(key string, value []byte, revision uint64) {
 			b.players[name] = parsePlayer(name, value)
 		}
 	case claimKey:
-		var c claim
-		if json.Unmarshal(value, &c) != nil || c.Turn == 0 || c.Turn > maxTurn {
+		c, err := parseClaim(name, value)
+		if err != nil || c.Turn == 0 || c.Turn > maxTurn {
 			c = claim{version: c.version} // what is no claim claims nothing
 		}
 		c.revision, b.edited = revision, revision

@@ -5,15 +5,14 @@ import (
 	"maps"
 	"slices"
 
-	"callboard/bridge/drive/stopkeys"
-	"callboard/bridge/extensions/nats/natsconn"
-	"callboard/bridge/robots/memory"
+	"callboard/bridge/drive/ledger"
+	"callboard/bridge/overlay/api"
 )
 
 // StoredHolds returns the holds of the server's robots, including those of earlier holders.
-func (h *Holding) StoredHolds() (holds []stopkeys.Hold) {
+func (h *Holding) StoredHolds() (holds []ledger.StoredHold) {
 	for key, d := range h.currentDebts() {
-		for _, hold := range d.keys.Holds() {
+		for _, hold := range holdsIn(d.values) {
 			if key == h.key || slices.Contains(h.Names(), hold.Robot) {
 				holds = append(holds, hold)
 			}
@@ -22,46 +21,35 @@ func (h *Holding) StoredHolds() (holds []stopkeys.Hold) {
 	return holds
 }
 
-// StoreHolds adds and removes holds in the claim. Either the next broker inherits the
-// change or StoreHolds fails.
-func (h *Holding) StoreHolds(ctx context.Context, add, remove []stopkeys.Hold) error {
-	ctx, cancel := context.WithTimeout(ctx, natsconn.OpenWait)
-	defer cancel()
-	h.writing.Lock()
-	defer h.writing.Unlock()
-	debts := h.currentDebts()
-	// The own claim comes first, so that a hold is never in neither.
-	err := h.changeDebt(ctx, h.key, debts[h.key], func(stopkeys.Keys) stopkeys.Keys { return stopkeys.HoldChanges(add, remove) })
-	for key, d := range debts {
-		if err == nil && key != h.key && len(d.keys.Holds()) > 0 {
-			err = h.changeDebt(ctx, key, d, func(stopkeys.Keys) stopkeys.Keys { return stopkeys.HoldChanges(nil, remove) })
-		}
-	}
-	return err
+// StoreHolds adds and removes holds in the claim.
+func (h *Holding) StoreHolds(ctx context.Context, add, remove []ledger.StoredHold) error {
+	return h.store(ctx, api.SpaceHolds, ledger.HoldChanges(add, remove))
 }
 
-// dropHolds returns a claim's keys without its holds and records. A broker that lists the server itself
+// dropHolds returns a claim's values without its holds and records. A broker that lists the server itself
 // uses its own store, so no release would clear them.
-func (m *Member) dropHolds(c claim) []string {
-	keys := stopkeys.NewKeys(c.Owed)
-	holds := keys.Holds()
-	for _, h := range holds {
-		if h.Detail != "" {
-			continue
+func (m *Member) dropHolds(c claim) api.Spaces {
+	warned := map[ledger.Place]bool{}
+	for _, h := range holdsIn(c.Values) {
+		if !warned[h.Place] {
+			m.log.Warn("a held robot has left the pool for this broker's configuration; check that it is still held", "robot", h.Robot, "player", h.Address)
 		}
-		m.log.Warn("a held robot has left the pool for this broker's configuration; check that it is still held", "robot", h.Robot, "player", h.Address)
+		warned[h.Place] = true
 	}
-	maps.Copy(keys, stopkeys.HoldChanges(nil, holds))
-	return slices.DeleteFunc(keys.List(), memory.IsKey)
+	kept := maps.Clone(c.Values)
+	delete(kept, api.SpaceHolds)
+	delete(kept, api.SpaceRecords)
+	return kept
 }
 
-// warnAbandonedHolds logs each hold of a removed server once.
+// warnAbandonedHolds logs each held robot of a removed server once.
 func (m *Member) warnAbandonedHolds() {
-	warned := map[stopkeys.Hold]bool{}
+	warned := map[ledger.Place]bool{}
 	for _, key := range m.board.abandoned() {
-		for _, h := range stopkeys.NewKeys(m.board.claims[key].Owed).Holds() {
-			warned[h] = true
-			if h.Detail == "" && !m.warnedHolds[h] {
+		for _, h := range holdsIn(m.board.claims[key].Values) {
+			isNew := !warned[h.Place] && !m.warnedHolds[h.Place]
+			warned[h.Place] = true
+			if isNew {
 				m.log.Warn("a hold is stored for a Player server that was removed from the pool; it applies again when the robot is added", "robot", h.Robot, "player", h.Address)
 			}
 		}

@@ -14,17 +14,16 @@ import (
 	"time"
 
 	"callboard/bridge/config"
-	"callboard/bridge/drive/stopkeys"
+	"callboard/bridge/drive/ledger"
 	"callboard/bridge/extensions/nats/natsconn"
 	"callboard/bridge/link/frame"
 	"callboard/internal/clock"
+	"callboard/internal/concurrent"
 	"callboard/internal/deadline"
 	"callboard/internal/metric"
 
 	"github.com/nats-io/nats.go"
 	"github.com/nats-io/nats.go/jetstream"
-
-	"callboard/internal/concurrent"
 )
 
 const (
@@ -89,7 +88,7 @@ type Member struct {
 	hasReportedClaims bool     // see reportLaterClaims
 
 	robots      atomic.Value // []string: see Robots
-	warnedHolds map[stopkeys.Hold]bool
+	warnedHolds map[ledger.Place]bool
 
 	differing []string // brokers with other limits
 	differ    *metric.Gauge
@@ -256,13 +255,13 @@ func (m *Member) changes(brokers []string) map[string]claim {
 	take := func(key string, configured bool) {
 		c := m.board.claims[key]
 		if configured {
-			c.Owed = m.dropHolds(c)
+			c.Values = m.dropHolds(c)
 		}
-		changes[key] = claim{Broker: self, Turn: max(c.Turn+1, uint64(m.config.Clock.Micro())), Configured: configured, Owed: c.Owed, revision: c.revision}
+		changes[key] = claim{Broker: self, Turn: max(c.Turn+1, uint64(m.config.Clock.Micro())), Configured: configured, Values: c.Values, revision: c.revision}
 	}
 	giveUp := func(key string) {
 		c := m.board.claims[key]
-		changes[key] = claim{Turn: c.Turn, Owed: c.Owed, revision: c.revision}
+		changes[key] = claim{Turn: c.Turn, Values: c.Values, revision: c.revision}
 	}
 	var lots []lot
 	for key, p := range m.board.players {

@@ -9,27 +9,31 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/bridge/drive/stopkeys"
+	"callboard/bridge/drive/ledger"
 	"callboard/bridge/extensions/nats/natsconn"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots/memory"
 	"callboard/internal/deadline"
 )
 
-// debt is the part of a claim that records owed stops and holds.
+// debt is the part of a claim that has its values.
 type debt struct {
 	turn    uint64
 	address string
-	keys    stopkeys.Keys
+	values  api.Spaces // immutable
 }
 
 // inheritDebts gives a new holding the stops in its claim, and those that removed servers
 // owe under the names of its robots, whose address may have changed.
 func (h *Holding) inheritDebts(b *Board, abandoned []string, previous *Holding) {
-	h.debts = map[string]debt{h.key: {h.Turn, h.Address, stopkeys.NewKeys(b.claims[h.key].Owed)}}
+	h.debts = map[string]debt{h.key: {h.Turn, h.Address, b.claims[h.key].Values}}
 	for _, key := range abandoned {
 		if c := b.claims[key]; slices.ContainsFunc(h.Names(), c.concerns) {
-			h.debts[key] = debt{c.Turn, addressOf(key), stopkeys.NewKeys(c.Owed)}
+			h.debts[key] = debt{c.Turn, addressOf(key), c.Values}
 		}
+	}
+	if err := ledger.Unread(b.claims[h.key].Values); err != nil {
+		h.member.log.Error("some values of a claim cannot be read; check its robots and their holds", "player", h.Address, "error", err)
 	}
 	if previous != nil && previous.Turn == h.Turn { // may be newer than the board
 		h.debts[h.key] = previous.currentDebts()[h.key]
@@ -38,16 +42,30 @@ func (h *Holding) inheritDebts(b *Board, abandoned []string, previous *Holding) 
 
 // concerns reports whether a claim has a stop, a hold or a record for a robot.
 func (c claim) concerns(robot string) bool {
-	return slices.ContainsFunc(c.Owed, func(key string) bool {
-		hold, isHold := stopkeys.ParseHold(key)
-		return key == robot || isHold && hold.Robot == robot || memory.RobotOf(key) == robot
-	})
+	for key := range c.Values[api.SpaceRecords] {
+		if memory.RobotOf(key) == robot {
+			return true
+		}
+	}
+	hasStop := slices.ContainsFunc(stopsIn(c.Values), func(s ledger.Stop) bool { return s.Robot == robot })
+	hasHold := slices.ContainsFunc(holdsIn(c.Values), func(h ledger.StoredHold) bool { return h.Robot == robot })
+	return hasStop || hasHold
+}
+
+func stopsIn(values api.Spaces) []ledger.Stop {
+	stops, _ := ledger.OwedStops(values[api.SpaceStops]) // see ledger.Unread
+	return stops
+}
+
+func holdsIn(values api.Spaces) []ledger.StoredHold {
+	holds, _ := api.DecodeValues[ledger.StoredHold](values[api.SpaceHolds]) // see ledger.Unread
+	return holds
 }
 
 // abandoned returns the keys of the claims that have stops or holds although their server was removed.
 func (b *Board) abandoned() (keys []string) {
 	for key, c := range b.claims {
-		if len(c.Owed) > 0 && b.players[key] == nil {
+		if len(c.Values) > 0 && b.players[key] == nil {
 			keys = append(keys, key)
 		}
 	}
@@ -76,7 +94,7 @@ func (m *Member) warnAbandoned(brokers []string) {
 			continue
 		}
 		m.warned[key] = c.Turn
-		for _, s := range stopkeys.NewKeys(c.Owed).Stops(addressOf(key)) {
+		for _, s := range stopsIn(c.Values) {
 			m.log.Warn("a stop is owed to a Player server that was removed from the pool; check that its robot is not moving, or add it again to stop it",
 				"robot", s.Robot, "player", s.Address)
 		}
@@ -89,15 +107,10 @@ func (h *Holding) currentDebts() map[string]debt {
 	return maps.Clone(h.debts)
 }
 
-// Owed reports whether a robot is owed a stop, by this broker or an earlier one.
-func (h *Holding) Owed(robot string) bool {
-	return slices.ContainsFunc(h.OwedStops(), func(s stopkeys.Stop) bool { return s.Robot == robot })
-}
-
 // OwedStops returns the stops that the holder must send, including those of earlier ones.
-func (h *Holding) OwedStops() (stops []stopkeys.Stop) {
+func (h *Holding) OwedStops() (stops []ledger.Stop) {
 	for key, d := range h.currentDebts() {
-		for _, s := range d.keys.Stops(d.address) {
+		for _, s := range stopsIn(d.values) {
 			if key == h.key || slices.Contains(h.Names(), s.Robot) {
 				stops = append(stops, s)
 			}
@@ -106,29 +119,43 @@ func (h *Holding) OwedStops() (stops []stopkeys.Stop) {
 	return stops
 }
 
-// OweStops records in the claim whether stops are owed. Claims are written by
-// revision, so either the next broker inherits the record or OweStops fails.
-func (h *Holding) OweStops(ctx context.Context, stops []stopkeys.Stop, due bool) error {
+// OweStops records in the claim whether stops are owed.
+func (h *Holding) OweStops(ctx context.Context, stops []ledger.Stop, due bool) error {
+	changes := api.Values{}
+	for _, s := range stops {
+		changes[s.Key()] = ""
+		if due {
+			changes[s.Key()] = api.EncodeValue(ledger.StoredStop{Stop: s, IsOwed: true})
+		}
+	}
+	return h.store(ctx, api.SpaceStops, changes)
+}
+
+// store writes changes to the claim, and then deletes their keys from the claims of removed servers.
+// Claims are written by revision, so either the next broker inherits the changes or store fails.
+func (h *Holding) store(ctx context.Context, space api.Space, changes api.Values) error {
 	ctx, cancel := context.WithTimeout(ctx, natsconn.OpenWait)
 	defer cancel()
 	h.writing.Lock() // robots of one server would conflict
 	defer h.writing.Unlock()
-	for key, d := range h.currentDebts() {
-		if key != h.key && (due || len(d.keys.List()) == 0) {
-			continue
-		}
-		if err := h.changeDebt(ctx, key, d, func(k stopkeys.Keys) stopkeys.Keys { return k.Changes(stops, due) }); err != nil {
-			return err
+	debts := h.currentDebts()
+	// The own claim comes first, so that a hold is never in neither.
+	err := h.changeDebt(ctx, h.key, debts[h.key], changes.Records(space))
+	for key, d := range debts {
+		deletions := maps.Clone(changes)
+		maps.DeleteFunc(deletions, func(name, value string) bool { return value != "" || d.values[space][name] == "" })
+		if err == nil && key != h.key && len(deletions) > 0 {
+			err = h.changeDebt(ctx, key, d, deletions.Records(space))
 		}
 	}
-	return nil
+	return err
 }
 
-// changeDebt writes the changes that change returns for a claim's current keys.
-func (h *Holding) changeDebt(ctx context.Context, key string, d debt, change func(stopkeys.Keys) stopkeys.Keys) error {
-	stale, err := h.writeOwed(ctx, key, d, change)
+// changeDebt applies records to a claim's current values.
+func (h *Holding) changeDebt(ctx context.Context, key string, d debt, records []api.Record) error {
+	stale, err := h.writeOwed(ctx, key, d, records)
 	for stale && deadline.Pause(ctx, retryEach) {
-		stale, err = h.writeOwed(ctx, key, d, change)
+		stale, err = h.writeOwed(ctx, key, d, records)
 	}
 	if err != nil {
 		return fmt.Errorf("updating the pool's claim to %s: %w", d.address, err)
@@ -137,25 +164,26 @@ func (h *Holding) changeDebt(ctx context.Context, key string, d debt, change fun
 }
 
 // writeOwed makes one attempt. stale means that it read an outdated claim.
-func (h *Holding) writeOwed(ctx context.Context, key string, d debt, change func(stopkeys.Keys) stopkeys.Keys) (stale bool, err error) {
+func (h *Holding) writeOwed(ctx context.Context, key string, d debt, records []api.Record) (stale bool, err error) {
 	bucket := h.member.bucket.Load().keys
 	entry, err := bucket.Get(ctx, claimKey+key)
 	if err != nil {
 		return false, err
 	}
-	var c claim
-	if err := json.Unmarshal(entry.Value(), &c); err != nil {
+	c, err := parseClaim(key, entry.Value())
+	if err != nil {
 		return false, err
 	}
 	switch {
 	case key != h.key && c.Turn > d.turn: // the server was added again, and has its own holder
-		d.keys = nil
+		d.values = nil
 	case c.Turn != d.turn || key == h.key && c.Broker != h.member.config.Broker:
 		return c.Turn < d.turn, errMoved
 	default:
-		d.keys = stopkeys.NewKeys(c.Owed)
-		maps.Copy(d.keys, change(d.keys))
-		c.Owed = d.keys.List()
+		d.values = api.Spaces{}
+		maps.Copy(d.values, c.Values)
+		d.values.Restore(records, api.SpaceStops, api.SpaceHolds, api.SpaceRecords)
+		c.Values = d.values
 		value, _ := json.Marshal(c) // strings and numbers
 		if _, err := bucket.Update(ctx, claimKey+key, value, entry.Revision()); err != nil {
 			return natsconn.IsConflict(err), err

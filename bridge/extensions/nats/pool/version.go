@@ -6,9 +6,10 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/nats-io/nats.go/jetstream"
-
 	"callboard/bridge/link/frame"
+	"callboard/bridge/store/migration"
+
+	"github.com/nats-io/nats.go/jetstream"
 )
 
 // versionHeader has the frame.Version of a beat's sender.
@@ -17,31 +18,33 @@ const versionHeader = "Callboard-Version"
 // plainClaim is a claim without its JSON methods.
 type plainClaim claim
 
-// storedClaim is a claim as the bucket has it. Releases up to 0.9 stored the broker and Configured under
-// the last two keys, and know no version. They never take a configured claim, so each claim poses as one.
+// storedClaim is a claim as the bucket has it. Releases up to 0.9 stored the last three fields,
+// and know no version. They never take a configured claim, so each claim poses as one.
 type storedClaim struct {
 	plainClaim
-	Version       uint64 `json:"version"`
-	OldBroker     string `json:"broker"`
-	OldConfigured bool   `json:"configured"`
+	Version       uint64   `json:"version"`
+	OldBroker     string   `json:"broker"`
+	OldConfigured bool     `json:"configured"`
+	OldValues     []string `json:"owed,omitempty"`
 }
 
 // MarshalJSON writes the claim with this broker's version.
 func (c claim) MarshalJSON() ([]byte, error) {
-	return json.Marshal(storedClaim{plainClaim(c), frame.Version, "(a later release)", true})
+	return json.Marshal(storedClaim{plainClaim: plainClaim(c), Version: frame.Version, OldBroker: "(a later release)", OldConfigured: true})
 }
 
-// UnmarshalJSON reads a claim of any release.
-func (c *claim) UnmarshalJSON(value []byte) error {
+// parseClaim reads a claim of any release. key names its server.
+func parseClaim(key string, value []byte) (claim, error) {
 	var stored storedClaim
 	err := json.Unmarshal(value, &stored)
-	*c = claim(stored.plainClaim)
+	c := claim(stored.plainClaim)
 	c.version = stored.Version
 	if stored.Version == 0 {
 		c.Broker = stored.OldBroker
 		c.Configured = stored.OldConfigured
+		c.Values = migration.Claim(stored.OldValues, addressOf(key))
 	}
-	return err
+	return c, err
 }
 
 // noteVersion records whether the sender of a beat speaks another version.

@@ -125,7 +125,7 @@ func (s *Service) commitTested(p *parcel, tested []*published.Reading, change Ch
 	}
 	if receipt.IDs != nil {
 		defer s.deleteReceipts(s.ledger.Add(receipt))
-		change.write(receipt.Key(), receipt.At)
+		change.put(api.SpaceReceipts, receipt.Key(), api.EncodeValue(receipt))
 	}
 	s.broker.Commit(change)
 }

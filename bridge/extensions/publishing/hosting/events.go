@@ -28,19 +28,19 @@ func (s *Service) replaceEvents(h *host, p *parcel, readings []*published.Readin
 			p.changesPublisher = true
 			s.takeReplicated(h.robot, x.Device())
 		}
-		if old == nil || old.key == "" {
+		if old == nil || !old.isStored {
 			continue // mirror stores it, if the robot finds that it lasts
 		}
 		if x.ID != 0 && next.repeats(old) && next.ArrivedAt-old.storedAt < refreshEach.Microseconds() {
-			next.key = old.key
+			next.isStored = true
 			next.storedAt = old.storedAt
 			next.isUnstoredRepeat = true
 			continue
 		}
-		change.write(old.key, 0)
-		if x.ID != 0 {
-			next.key = next.encode(h.robot)
-			change.write(next.key, 1)
+		if x.ID == 0 {
+			change.put(api.SpaceEvents, old.key(h.robot), "")
+		} else {
+			change.putEvent(h.robot, next)
 		}
 	}
 }
@@ -48,20 +48,16 @@ func (s *Service) replaceEvents(h *host, p *parcel, readings []*published.Readin
 // storeLastRepeat stores the last of a run of equal readings, because its program vouches only for that id.
 func (s *Service) storeLastRepeat(h *host, e *event) {
 	isQuiet := s.config.Clock.Micro()-e.ArrivedAt > 2*published.MaxLag.Microseconds()
-	if isQuiet && e.isUnstoredRepeat && e.key != "" {
+	if isQuiet && e.isUnstoredRepeat && e.isStored {
 		e.isUnstoredRepeat = false
 		e.storedAt = e.ArrivedAt
-		s.replaceKey(&e.key, e.encode(h.robot))
+		s.storeEvent(h.robot, e)
 	}
 }
 
 func (e *event) repeats(old *event) bool {
 	isSameSource := e.Session == old.Session && e.Edge == old.Edge
 	return isSameSource && bytes.Equal(e.Reading.Body, old.Reading.Body) && slices.Equal(e.Reading.Bearings, old.Reading.Bearings)
-}
-
-func (e *event) encode(robot string) string {
-	return encodeKey(publisherKey(robot, e.Reading.Addr().String(), eventPrefix), e)
 }
 
 // eventCheck is the search for a reading that was missed after an event.

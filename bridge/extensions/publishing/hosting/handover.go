@@ -4,13 +4,13 @@ import (
 	"context"
 	"maps"
 	"slices"
+	"strconv"
 
 	"callboard/bridge/node/poll"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots/presses"
 	"callboard/internal/deadline"
 )
-
-const handoverPrefix = "#handover " // starts the key of a handover
 
 // handover is the spells of a robot that has moved away, until its new host has them. Its JSON is stored.
 type handover struct {
@@ -21,9 +21,10 @@ type handover struct {
 // yield evicts a robot whose name belongs elsewhere, and keeps its spells for that broker.
 func (s *Service) yield(h *host) {
 	if len(h.spells) > 0 {
-		next := &handover{Robot: h.robot, Spells: presses.Log(h.spells).Ended(s.config.Clock.Micro())}
-		key := encodeKey(handoverPrefix, next)
-		s.storeLater(key, 1)
+		now := s.config.Clock.Micro()
+		next := &handover{Robot: h.robot, Spells: presses.Log(h.spells).Ended(now)}
+		key := api.JoinKey(h.robot, strconv.FormatInt(now, 10))
+		s.storeLater(api.SpaceHandovers, key, api.EncodeValue(next))
 		s.keepHandover(key, next)
 	}
 	s.evict(h)
@@ -53,7 +54,7 @@ func (s *Service) offerHandovers(ctx context.Context) {
 		if !s.takeHandover(pending[key]) && !s.sendHandover(ctx, pending[key]) {
 			continue
 		}
-		s.storeLater(key, 0)
+		s.storeLater(api.SpaceHandovers, key, "")
 		s.mu.Lock()
 		delete(s.handovers, key)
 		s.mu.Unlock()

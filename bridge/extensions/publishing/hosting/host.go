@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots/published"
 	"callboard/internal/longlock"
 	"callboard/player"
@@ -27,10 +28,10 @@ type host struct {
 	sharedAt   time.Time
 
 	// A published robot, as it is stored.
-	key     string
-	world   string
-	members []published.Device
-	spells  []proximity.Spell
+	isStored bool
+	world    string
+	members  []published.Device
+	spells   []proximity.Spell
 }
 
 // findHost finds or adds a robot's host.
@@ -66,7 +67,7 @@ func (s *Service) unlockHost(h *host) {
 		s.broker.Commit(Change{Robot: h.robot, IsRemoved: true})
 	}
 	h.removed = true
-	s.replaceKey(&h.key, "")
+	s.deleteRobot(h)
 	s.turns.Delete(h.robot)
 	s.charge(h, -h.memory, false)
 	s.mu.Lock()
@@ -115,17 +116,14 @@ func (s *Service) notePublisher(h *host, p *parcel, x *published.Reading) {
 		return
 	}
 	one.devices = append(one.devices, device)
-	kind := uint64(ofPlayerRobot)
-	if s.robots.IsPublished(h.robot) {
-		kind = ofPublishedRobot
-	}
-	s.storeLater(publisherKey(h.robot, device, p.Session), kind)
+	stored := storedPublisher{Robot: h.robot, Device: device, Session: p.Session, IsPublished: s.robots.IsPublished(h.robot)}
+	s.storeLater(api.SpacePublishers, publisherKey(h.robot, device, p.Session), api.EncodeValue(stored))
 }
 
 func (s *Service) dropPublisher(h *host, session string) {
 	s.dropEvents(h, func(e *event) bool { return e.Session == session })
 	for _, device := range h.publishers[session].devices {
-		s.storeLater(publisherKey(h.robot, device, session), 0)
+		s.storeLater(api.SpacePublishers, publisherKey(h.robot, device, session), "")
 	}
 	delete(h.publishers, session)
 	s.charge(h, -PublisherMemory, false)

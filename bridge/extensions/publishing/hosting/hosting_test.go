@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"maps"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -29,7 +28,7 @@ type site struct {
 	robots  *robots.Robots
 
 	mu       sync.Mutex
-	keys     map[string]uint64
+	values   api.Spaces
 	writes   int // apart from receipts
 	commits  int // with writes
 	hasEnded bool
@@ -45,14 +44,11 @@ func (s *site) Commit(c Change) {
 		s.commits++
 	}
 	for _, write := range c.Writes {
-		if published.ParseReceipt(write.Key, 0) == nil {
+		if write.(*api.PutRecord).Space != api.SpaceReceipts {
 			s.writes++
 		}
-		s.keys[write.Key] = write.Value
-		if write.Value == 0 {
-			delete(s.keys, write.Key)
-		}
 	}
+	s.values.Restore(c.Writes, spaces...)
 }
 
 func (s *site) Reachable(context.Context) []api.BrokerID {
@@ -97,9 +93,10 @@ func (*site) Matched(string, *subscribe.Matched, time.Time) {}
 func (*site) Robot(robots.Event)                            {}
 func (*site) Failed(subscribe.Failure)                      {}
 
-func start(t *testing.T, reportsEvents bool, keys map[string]uint64) *site {
+func start(t *testing.T, reportsEvents bool, records []api.Record) *site {
 	t.Helper()
-	s := &site{keys: keys}
+	s := &site{values: api.Spaces{}}
+	s.values.Restore(records, spaces...)
 	matcher, err := subscribe.New(subscribe.Config{})
 	if err != nil {
 		t.Fatal(err)
@@ -110,7 +107,7 @@ func start(t *testing.T, reportsEvents bool, keys map[string]uint64) *site {
 		t.Fatal(err)
 	}
 	s.service = New(Config{Broker: s, Network: s, ID: "b", Heartbeat: time.Second, SessionTime: time.Minute, Clock: clock.New()})
-	s.service.stored = maps.Clone(keys)
+	s.service.Restore(records)
 	s.service.Resume(s.robots)
 	started := make(chan struct{})
 	close(started)
@@ -121,8 +118,8 @@ func start(t *testing.T, reportsEvents bool, keys map[string]uint64) *site {
 	return s
 }
 
-// publish returns the stored keys, and the number of writes.
-func (s *site) publish(t *testing.T, count int) (map[string]uint64, int) {
+// publish returns the stored values, and the number of writes.
+func (s *site) publish(t *testing.T, count int) (records []api.Record, writes int) {
 	t.Helper()
 	feed := NewFeed("session", s)
 	for i := range count {
@@ -136,13 +133,16 @@ func (s *site) publish(t *testing.T, count int) (map[string]uint64, int) {
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return maps.Clone(s.keys), s.writes
+	for space, values := range s.values {
+		records = append(records, values.Records(space)...)
+	}
+	return records, s.writes
 }
 
 func TestRestartRestoresOnlyEvents(t *testing.T) {
 	for reportsEvents, wantReadings := range map[bool]uint64{true: 1, false: 0} {
 		synctest.Test(t, func(t *testing.T) {
-			keys, writes := start(t, reportsEvents, map[string]uint64{}).publish(t, 50)
+			keys, writes := start(t, reportsEvents, nil).publish(t, 50)
 			if !reportsEvents && writes != 2 {
 				t.Errorf("a stream caused %d writes, want those of its robot and its publisher", writes)
 			}
@@ -173,7 +173,7 @@ func (s *site) deliver(t *testing.T, p parcel, id, fields string) (commits, writ
 
 func TestEventIsReplacedInOneCommit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := start(t, true, map[string]uint64{})
+		s := start(t, true, nil)
 		door := parcel{Robot: "door", Session: "session", Edge: "b", Stream: 1}
 		before, _ := s.deliver(t, door, "1", `{"open":true}`)
 		after, writes := s.deliver(t, door, "2", `{"open":false}`)
@@ -198,7 +198,7 @@ func TestOnlyDatedParcelsAreLate(t *testing.T) {
 		{"late", expiry.Date{Incarnation: "i", Time: 8900 * time.Millisecond}, true},
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			s := start(t, true, map[string]uint64{})
+			s := start(t, true, nil)
 			time.Sleep(10 * time.Second)
 			door := parcel{Robot: "door", Session: "session", Edge: "peer", Stream: 1}
 			s.deliver(t, door, "1", `{"open":true}`)
@@ -213,7 +213,7 @@ func TestOnlyDatedParcelsAreLate(t *testing.T) {
 
 func TestOvertakenEventIsNotRestored(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := start(t, true, map[string]uint64{})
+		s := start(t, true, nil)
 		time.Sleep(10 * time.Second)
 		door := parcel{Robot: "door", Session: "session", Edge: "peer", Stream: 1}
 		door.Date = expiry.Date{Incarnation: "i", Time: 10 * time.Second}
@@ -231,7 +231,7 @@ func TestOvertakenEventIsNotRestored(t *testing.T) {
 
 func TestStalledPeerDoesNotHideALocalFreeze(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := start(t, true, map[string]uint64{})
+		s := start(t, true, nil)
 		s.publish(t, 1)
 		s.hasStalledPeer.Store(true)
 		s.deliver(t, parcel{Robot: "gate", Session: "remote", Edge: "peer", Stream: 1}, "1", `{"open":true}`)
@@ -252,7 +252,7 @@ func TestStalledPeerDoesNotHideALocalFreeze(t *testing.T) {
 
 func TestMemberStaysUntilForget(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s := start(t, true, map[string]uint64{})
+		s := start(t, true, nil)
 		s.publish(t, 1)
 		s.mu.Lock()
 		s.hasEnded = true

@@ -9,8 +9,7 @@ import (
 )
 
 const (
-	missPrefix = "#miss " // starts the key of a miss; the value is its time
-	maxMisses  = 1024     // of a sender; any further one counts for all its devices
+	maxMisses  = 1024 // of a sender; any further one counts for all its devices
 	allDevices = ""
 
 	missPrecision = time.Second // of its time, so that repeated refusals cause few writes
@@ -21,9 +20,10 @@ type miss struct {
 	Session string `json:"session"`
 	Device  string `json:"device"`         // a publisherKey, or allDevices
 	IsHere  bool   `json:"here,omitempty"` // the reading has moved its robot to this broker
-
-	at int64 // µs, Unix
+	At      int64  `json:"at"`             // µs, Unix
 }
+
+func (m miss) key() string { return api.JoinKey(m.Session, m.Device) }
 
 // eventQuery asks a broker whether it has missed a reading after an event.
 type eventQuery struct {
@@ -62,9 +62,9 @@ func (s *Service) noteDelivery(session string, some []*queued, to destination) {
 		old, hasOld := one.misses[device]
 		staysMoved := old.IsHere && to == here
 		if q.problem != nil || to == movedHere {
-			s.addMiss(one, miss{Session: session, Device: device, IsHere: q.problem == nil, at: s.config.Clock.Micro()})
+			s.addMiss(one, miss{Session: session, Device: device, IsHere: q.problem == nil, At: s.config.Clock.Micro()})
 		} else if hasOld && !staysMoved {
-			s.storeLater(encodeKey(missPrefix, old), 0)
+			s.storeLater(api.SpaceMisses, old.key(), "")
 			delete(one.misses, device)
 		}
 	}
@@ -77,15 +77,10 @@ func (s *Service) addMiss(one *sender, next miss) {
 		next.IsHere = false
 	}
 	old, hasOld := one.misses[next.Device]
-	if hasOld && old.IsHere == next.IsHere && next.at-old.at < missPrecision.Microseconds() {
+	if hasOld && old.IsHere == next.IsHere && next.At-old.At < missPrecision.Microseconds() {
 		return
 	}
-	var change Change
-	if hasOld {
-		change.write(encodeKey(missPrefix, old), 0)
-	}
-	change.write(encodeKey(missPrefix, next), uint64(max(next.at, 1)))
-	s.broker.Commit(change)
+	s.storeLater(api.SpaceMisses, next.key(), api.EncodeValue(next))
 	one.misses[next.Device] = next
 }
 
@@ -107,14 +102,14 @@ func (s *Service) markMisses(answer map[string]bool, events []eventQuery, isOwn 
 			continue
 		}
 		earliest := s.config.Clock.Micro() - (e.Age + missPrecision + published.MaxLag).Microseconds()
-		if found, exists := one.misses[allDevices]; exists && found.at >= earliest {
+		if found, exists := one.misses[allDevices]; exists && found.At >= earliest {
 			answer[e.Device] = true
 		}
 		found, exists := one.misses[e.Device]
 		if !exists || isOwn && found.IsHere {
 			continue
 		}
-		if e.Edge == s.config.ID || found.at >= earliest { // a delivery deletes an earlier miss
+		if e.Edge == s.config.ID || found.At >= earliest { // a delivery deletes an earlier miss
 			answer[e.Device] = true
 		}
 	}

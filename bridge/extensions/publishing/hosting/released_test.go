@@ -1,61 +1,20 @@
 package hosting
 
 import (
-	"archive/zip"
-	"encoding/json"
-	"io/fs"
-	"path/filepath"
-	"strings"
 	"testing"
+
+	"callboard/bridge/overlay/api"
+	"callboard/bridge/robots/published"
+	"callboard/bridge/store/releasetest"
 )
 
-// TestReleasedKeys checks that the keys which a release has stored are read without loss.
-func TestReleasedKeys(t *testing.T) {
-	files, _ := filepath.Glob("../../../testdata/releases/*/events/killed.zip")
-	if len(files) == 0 {
-		t.Fatal("found no release's events")
-	}
-	kinds := map[string]func() any{
-		robotPrefix:    func() any { return new(storedRobot) },
-		eventPrefix:    func() any { return new(event) },
-		missPrefix:     func() any { return new(miss) },
-		handoverPrefix: func() any { return new(handover) },
-	}
-	for _, file := range files {
-		keys := readReleasedKeys(t, file)
-		for prefix, newValue := range kinds {
-			count := 0
-			for _, key := range keys {
-				key = key[strings.LastIndex(key, "\t")+1:] // an event follows its robot and device
-				value := newValue()
-				if !decodeKey(key, prefix, value) {
-					continue
-				}
-				count++
-				if encoded := encodeKey(prefix, value); encoded != key {
-					t.Errorf("%s: %s was read as %s", file, key, encoded)
-				}
-			}
-			if count == 0 {
-				t.Errorf("%s: no key is read as %q", file, prefix)
-			}
-		}
-	}
-}
-
-func readReleasedKeys(t *testing.T, file string) (keys []string) {
-	t.Helper()
-	archive, err := zip.OpenReader(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer archive.Close()
-	text, err := fs.ReadFile(archive, "keys.json")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := json.Unmarshal(text, &keys); err != nil {
-		t.Fatal(err)
-	}
-	return keys
+// TestReleasedValues checks that the releases' values are read without loss, and have the keys under which they are replaced.
+func TestReleasedValues(t *testing.T) {
+	stored := releasetest.Values(t, "events")
+	releasetest.ExpectKeys(t, stored, api.SpacePublished, func(r storedRobot) string { return r.Robot })
+	releasetest.ExpectKeys(t, stored, api.SpacePublishers, func(p storedPublisher) string { return publisherKey(p.Robot, p.Device, p.Session) })
+	releasetest.ExpectKeys(t, stored, api.SpaceEvents, func(e storedEvent) string { return e.Event.key(e.Robot) })
+	releasetest.ExpectKeys(t, stored, api.SpaceReceipts, (*published.Receipt).Key)
+	releasetest.ExpectKeys(t, stored, api.SpaceMisses, miss.key)
+	releasetest.ExpectKeys[handover](t, stored, api.SpaceHandovers, nil)
 }

@@ -237,7 +237,7 @@ func (s *Service) adopt(r *replica, e *event) error {
 	e.isLasting = true
 	e.isDoubted = true
 	h.events[device] = e
-	s.replaceKey(&e.key, e.encode(r.Robot))
+	s.storeEvent(r.Robot, e)
 	s.mirror(h)
 	return nil
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots/published"
 )
 
@@ -127,7 +128,7 @@ func (s *Service) dropEndedSenders(ctx context.Context) {
 			continue
 		}
 		for _, old := range one.misses {
-			s.storeLater(encodeKey(missPrefix, old), 0)
+			s.storeLater(api.SpaceMisses, old.key(), "")
 		}
 		delete(s.senders, session)
 	}

@@ -73,19 +73,12 @@ type Change struct {
 	IsRemoved bool // Robot has left this broker
 	Announces bool // changes of robots go out at once
 
-	Writes []Write
+	Writes []api.Record
 }
 
-// Write sets a stored key.
-type Write struct {
-	Key   string
-	Value uint64 // 0 deletes Key
-}
-
-func (c *Change) write(key string, value uint64) {
-	if key != "" {
-		c.Writes = append(c.Writes, Write{key, value})
-	}
+// put stores a value, or with "" deletes its key.
+func (c *Change) put(space api.Space, key, value string) {
+	c.Writes = append(c.Writes, &api.PutRecord{Space: space, Key: key, Value: value})
 }
 
 // Claim is a broker's claim to a robot's name. Broker is "" if none is known.
@@ -115,10 +108,10 @@ type Service struct {
 	network Network
 	robots  *robots.Robots // valid from Resume on
 
-	stored  map[string]uint64 // restored records, until Resume
-	ready   chan struct{}     // closed once readings can be accepted
-	ended   chan struct{}     // closed when Run returns
-	ctx     context.Context   // of the workers; valid once ready
+	stored  api.Spaces      // restored values, until Resume
+	ready   chan struct{}   // closed once readings can be accepted
+	ended   chan struct{}   // closed when Run returns
+	ctx     context.Context // of the workers; valid once ready
 	workers sync.WaitGroup
 	check   chan struct{} // holds one: a publisher has disconnected, or a device is newly watched
 	turns   sync.Map      // robot → api.Turn
@@ -141,7 +134,7 @@ func New(c Config) *Service {
 	return &Service{
 		config: c, broker: c.Broker, network: c.Network,
 		ready: make(chan struct{}), ended: make(chan struct{}), check: make(chan struct{}, 1),
-		stored: map[string]uint64{}, hosts: map[string]*host{}, watched: map[string]bool{}, senders: map[string]*sender{},
+		stored: api.Spaces{}, hosts: map[string]*host{}, watched: map[string]bool{}, senders: map[string]*sender{},
 		testimonies: map[Client]*testimony{}, replicas: map[string]*replica{}, handovers: map[string]*handover{},
 	}
 }

@@ -2,33 +2,34 @@ package hosting
 
 import (
 	"cmp"
-	"encoding/json"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
-	"callboard/bridge/overlay"
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots"
 	"callboard/bridge/robots/published"
 	"callboard/subscribe/proximity"
 )
 
-// The value of a publisher's record says what kind its robot is.
-const (
-	ofPlayerRobot    = 1
-	ofPublishedRobot = 2
-)
+// spaces are those of publishing.
+var spaces = []api.Space{api.SpacePublished, api.SpacePublishers, api.SpaceEvents, api.SpaceReceipts, api.SpaceMisses, api.SpaceHandovers}
 
-const (
-	robotPrefix = "#published " // starts the key of a storedRobot
-	// eventPrefix starts an event that is stored in the place of a session. Earlier releases find no
-	// such session and delete the key, so the event cannot outlast the readings that they accept.
-	eventPrefix = "#event "
-)
+// storedPublisher says that a session publishes a device. It is stored under its publisherKey.
+type storedPublisher struct {
+	Robot       string `json:"robot"`
+	Device      string `json:"device"`
+	Session     string `json:"session"`
+	IsPublished bool   `json:"published,omitempty"` // the robot has no Player server
+}
 
-// storedRobot is a published robot. Its JSON is stored.
+// storedEvent is an event that is lasting and confirmed. It is stored under its robot and device.
+type storedEvent struct {
+	Robot string `json:"robot"`
+	Event *event `json:"event"`
+}
+
+// storedRobot is a published robot. It is stored under its name.
 type storedRobot struct {
 	Robot   string             `json:"robot"`
 	World   string             `json:"world,omitempty"`
@@ -37,7 +38,7 @@ type storedRobot struct {
 	Spells  []proximity.Spell  `json:"spells,omitempty"`
 }
 
-// event is the latest reading of a device. Its JSON is stored if it is lasting and confirmed.
+// event is the latest reading of a device.
 type event struct {
 	Session   string             `json:"session"`
 	Edge      api.BrokerID       `json:"edge"`             // that delivered it
@@ -46,82 +47,81 @@ type event struct {
 	Reading   *published.Reading `json:"reading"`
 
 	isLasting   bool
-	key         string    // "" unless it is stored
-	storedAt    int64     // the ArrivedAt in key
+	isStored    bool
+	storedAt    int64     // the ArrivedAt in the store
 	missedSince time.Time // zero unless a broker reports a later reading
 	isDoubted   bool      // its session may have visited brokers that have yet to answer
 	doubtedAt   time.Time
 
-	isUnstoredRepeat bool // key has an earlier, equal reading
+	isUnstoredRepeat bool // the store has an earlier, equal reading
 
 	mayBeFromBackup bool // it was read from the store, and is still in doubt
 	isDisowned      bool // its program's last reading is one that the store lacks
 }
 
-// publisherKey cannot equal a receipt's key. Names of robots and devices have no tabs.
+// publisherKey names a session that publishes a device. Names of robots and devices have no tabs.
 func publisherKey(robot, device, session string) string {
-	return robot + "\t" + device + "\t" + session
+	return api.JoinKey(robot, device, session)
 }
 
-// encodeKey returns "" for a value with an infinite number, which is then not stored.
-func encodeKey(prefix string, value any) string {
-	encoded, err := json.Marshal(value)
-	if err != nil {
-		return ""
+// storeLater stores a value, or with "" deletes its key.
+func (s *Service) storeLater(space api.Space, key, value string) {
+	var change Change
+	change.put(space, key, value)
+	s.broker.Commit(change)
+}
+
+// putEvent adds an event to a change. One with an infinite number is not stored, and only deletes its predecessor.
+func (c *Change) putEvent(robot string, e *event) {
+	value := api.EncodeValue(storedEvent{Robot: robot, Event: e})
+	c.put(api.SpaceEvents, e.key(robot), value)
+	e.isStored = value != ""
+}
+
+func (e *event) key(robot string) string { return api.JoinKey(robot, e.Reading.Addr().String()) }
+
+func (s *Service) storeEvent(robot string, e *event) {
+	var change Change
+	change.putEvent(robot, e)
+	s.broker.Commit(change)
+}
+
+func (s *Service) deleteEvent(robot string, e *event) {
+	if e.isStored {
+		e.isStored = false
+		s.storeLater(api.SpaceEvents, e.key(robot), "")
 	}
-	return prefix + string(encoded)
 }
 
-func decodeKey(key, prefix string, into any) bool {
-	encoded, found := strings.CutPrefix(key, prefix)
-	return found && json.Unmarshal([]byte(encoded), into) == nil
-}
-
-func (s *Service) storeLater(key string, value uint64) {
-	if key != "" {
-		s.broker.Commit(Change{Writes: []Write{{key, value}}})
-	}
-}
-
-// replaceKey stores next in the place of a key. Either may be "".
-func (s *Service) replaceKey(key *string, next string) {
-	if *key != next {
-		var change Change
-		change.write(next, 1)
-		change.write(*key, 0)
-		s.broker.Commit(change)
-		*key = next
+func (s *Service) deleteRobot(h *host) {
+	if h.isStored {
+		h.isStored = false
+		s.storeLater(api.SpacePublished, h.robot, "")
 	}
 }
 
 func (s *Service) deleteReceipts(all []*published.Receipt) {
 	for _, r := range all {
-		s.storeLater(r.Key(), 0)
+		s.storeLater(api.SpaceReceipts, r.Key(), "")
 	}
 }
 
 // Restore takes records of an earlier incarnation.
-func (s *Service) Restore(records []api.Record) {
-	for _, r := range records {
-		key, value, ok := overlay.ParsePublishing(r)
-		if ok && value == 0 {
-			delete(s.stored, key)
-		} else if ok {
-			s.stored[key] = value
-		}
-	}
-}
+func (s *Service) Restore(records []api.Record) { s.stored.Restore(records, spaces...) }
 
-// StoredKeys returns the restored keys, including those of other parts of the broker. Call it before Resume.
-func (s *Service) StoredKeys() []string { return slices.Sorted(maps.Keys(s.stored)) }
+// decode returns restored values, and logs those that it cannot read.
+func decode[T any](s *Service, values api.Values) []T {
+	decoded, unread := api.DecodeValues[T](values)
+	if unread != nil {
+		s.config.Logger.Error("a stored value of publishing cannot be read; publish the robots' states again", "error", unread)
+	}
+	return decoded
+}
 
 // RestoreTurns makes TurnOf valid for the robots that a standby has followed. Call it after the last Restore.
 func (s *Service) RestoreTurns() {
-	for key := range s.stored {
-		var robot storedRobot
-		if decodeKey(key, robotPrefix, &robot) {
-			s.turns.Store(robot.Robot, robot.Turn)
-		}
+	for _, robot := range decode[storedRobot](s, s.stored[api.SpacePublished]) {
+		s.turns.Store(robot.Robot, robot.Turn)
 	}
 }
 
@@ -132,12 +132,8 @@ func (s *Service) Resume(local *robots.Robots) (added []string) {
 	s.mu.Lock()
 	s.ledger.Limit = s.config.Memory / receiptShare
 	s.mu.Unlock()
-	worlds := map[string]string{} // of the published robots
-	keys := s.StoredKeys()
-	slices.SortStableFunc(keys, func(a, b string) int { return cmp.Compare(s.stored[a], s.stored[b]) })
-	for _, key := range keys {
-		s.resumeKey(key, s.stored[key], worlds)
-	}
+	s.resumeDeliveries()
+	worlds := s.resumeRobots()
 	s.stored = nil
 	for _, robot := range slices.Sorted(maps.Keys(s.hosts)) {
 		h := s.lockHost(robot)
@@ -152,47 +148,55 @@ func (s *Service) Resume(local *robots.Robots) (added []string) {
 	return added
 }
 
-func (s *Service) resumeKey(key string, value uint64, worlds map[string]string) {
-	if r := published.ParseReceipt(key, value); r != nil {
-		s.mu.Lock()
-		defer s.mu.Unlock()
-		s.deleteReceipts(s.ledger.Add(r))
-		return
-	}
-	var robot storedRobot
-	if decodeKey(key, robotPrefix, &robot) {
-		h := s.findHost(robot.Robot)
-		s.storeLater(h.key, 0) // a crash has interrupted its replacement
-		h.key = key
-		h.spells = robot.Spells
-		h.members = append(h.members, robot.Members...)
-		worlds[robot.Robot] = robot.World
-		return
-	}
-	if stored := (miss{at: int64(value)}); decodeKey(key, missPrefix, &stored) {
+// resumeDeliveries takes over the restored receipts, misses and handovers.
+func (s *Service) resumeDeliveries() {
+	for _, stored := range decode[miss](s, s.stored[api.SpaceMisses]) {
 		s.resumeMiss(stored)
-		return
 	}
-	if pending := new(handover); decodeKey(key, handoverPrefix, pending) {
-		s.keepHandover(key, pending)
-		return
+	for key, value := range s.stored[api.SpaceHandovers] {
+		for _, pending := range decode[handover](s, api.Values{key: value}) {
+			s.keepHandover(key, &pending)
+		}
 	}
-	parts := strings.SplitN(key, "\t", 3)
-	if len(parts) != 3 {
-		return
+	receipts := decode[published.Receipt](s, s.stored[api.SpaceReceipts])
+	slices.SortStableFunc(receipts, func(a, b published.Receipt) int { return cmp.Compare(a.At, b.At) })
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, r := range receipts {
+		if len(r.IDs) > 0 {
+			s.deleteReceipts(s.ledger.Add(&r))
+		}
 	}
-	h := s.findHost(parts[0])
-	last := &event{key: key, isLasting: true, isDoubted: true, mayBeFromBackup: true}
-	if decodeKey(parts[2], eventPrefix, last) && last.Reading != nil {
-		h.events[last.Reading.Device()] = last
-		return
+}
+
+// resumeRobots gives the hosts their restored robots, publishers and events. It returns the worlds of the published robots.
+func (s *Service) resumeRobots() (worlds map[string]string) {
+	worlds = map[string]string{}
+	for _, stored := range decode[storedPublisher](s, s.stored[api.SpacePublishers]) {
+		one := s.findHost(stored.Robot).publisher(stored.Session)
+		one.devices = append(one.devices, stored.Device)
+		one.graceEnd = time.Now().Add(3 * s.config.Heartbeat) // for clients and links to reconnect
+		if stored.IsPublished {
+			worlds[stored.Robot] = ""
+		}
 	}
-	if _, isKnown := worlds[h.robot]; value == ofPublishedRobot && !isKnown {
-		worlds[h.robot] = ""
+	for _, stored := range decode[storedRobot](s, s.stored[api.SpacePublished]) {
+		h := s.findHost(stored.Robot)
+		h.isStored = true
+		h.spells = stored.Spells
+		h.members = stored.Members
+		worlds[stored.Robot] = stored.World
 	}
-	one := h.publisher(parts[2])
-	one.devices = append(one.devices, parts[1])
-	one.graceEnd = time.Now().Add(3 * s.config.Heartbeat) // for clients and links to reconnect
+	for _, stored := range decode[storedEvent](s, s.stored[api.SpaceEvents]) {
+		if last := stored.Event; last != nil && last.Reading != nil {
+			last.isStored = true
+			last.isLasting = true
+			last.isDoubted = true
+			last.mayBeFromBackup = true
+			s.findHost(stored.Robot).events[last.Reading.Device()] = last
+		}
+	}
+	return worlds
 }
 
 func (s *Service) resumeHost(h *host) {
@@ -226,31 +230,32 @@ func (s *Service) mirror(h *host) {
 		}
 		last.isLasting = status.IsLasting
 		if !last.isLasting {
-			s.replaceKey(&last.key, "")
-		} else if last.key == "" && last.Reading.ID != 0 {
-			s.replaceKey(&last.key, last.encode(h.robot))
+			s.deleteEvent(h.robot, last)
+		} else if !last.isStored && last.Reading.ID != 0 {
+			s.storeEvent(h.robot, last)
 		}
 	}
 	s.setWatched(h.robot, isWatched && len(h.publishers) > 0)
 	if !s.robots.IsPublished(h.robot) { // its own record has the members
 		h.members = nil
-		s.replaceKey(&h.key, "")
+		s.deleteRobot(h)
 		return
 	}
 	world := s.robots.Publishers().WorldOf(h.robot)
 	spells := s.robots.Publishers().Spells(h.robot)
-	if h.key == "" || world != h.world || !slices.Equal(members, h.members) || !slices.Equal(spells, h.spells) {
+	if !h.isStored || world != h.world || !slices.Equal(members, h.members) || !slices.Equal(spells, h.spells) {
 		h.spells = spells
 		h.members = members
 		h.world = world
-		s.replaceKey(&h.key, encodeKey(robotPrefix, storedRobot{h.robot, world, s.TurnOf(h.robot), members, spells}))
+		h.isStored = true
+		s.storeLater(api.SpacePublished, h.robot, api.EncodeValue(storedRobot{h.robot, world, s.TurnOf(h.robot), members, spells}))
 	}
 }
 
 func (s *Service) dropEvents(h *host, isDropped func(*event) bool) {
 	for device, last := range h.events {
 		if isDropped(last) {
-			s.storeLater(last.key, 0)
+			s.deleteEvent(h.robot, last)
 			delete(h.events, device)
 		}
 	}

@@ -313,7 +313,7 @@ func (p *Pair) sendSnapshot(l *line, term standby.Term) error {
 	if err != nil {
 		return err
 	}
-	for piece, err := range s.Pieces(store.FormatVersion) {
+	for piece, err := range s.Pieces() {
 		if err != nil {
 			return err
 		}

@@ -71,7 +71,7 @@ func (c *holdCourier) collect(l extensions.Broker) {
 // resume gives a life, before it moves a robot, the holds that the other side has not taken.
 func (c *holdCourier) resume(l extensions.Broker) {
 	for _, hold := range c.unshared.current().Holds {
-		if _, err := l.Robots().AdoptHold(hold.record()); err != nil {
+		if _, err := hold.adopt(l.Robots()); err != nil {
 			c.side.log.Warn("could not restore a hold that only this side has; check the robot's holds", "robot", hold.Robot, "error", err)
 		}
 	}
@@ -186,7 +186,7 @@ func (c *holdCourier) adopt(l extensions.Broker, offered holdSet) (stored holdSe
 	holds.Open(l.Robots().Orders()).Merge(holds.State{Orders: offered.Orders})
 	for _, hold := range offered.Holds {
 		if c.adopted[hold] == nil {
-			isStored, err := l.Robots().AdoptHold(hold.record())
+			isStored, err := hold.adopt(l.Robots())
 			if err != nil {
 				c.warnOnce(hold, "cannot enforce a hold that the other side made while it was active", "error", err)
 				continue

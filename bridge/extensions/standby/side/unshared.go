@@ -13,6 +13,7 @@ import (
 	"sync"
 
 	"callboard/bridge/drive/holds"
+	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots"
 	"callboard/internal/safefile"
 	"callboard/internal/wake"
@@ -21,11 +22,16 @@ import (
 // robotHold is one hold of one robot.
 type robotHold struct {
 	Robot  string `json:"robot"`
-	Detail string `json:"detail"` // as in robots.StoredHold
+	Detail string `json:"detail"` // the JSON of a holds.Hold
 }
 
-func (h robotHold) record() robots.StoredHold {
-	return robots.StoredHold{Robot: h.Robot, Detail: h.Detail}
+// adopt adds the hold to its robot, as robots.Robots.AdoptHold does.
+func (h robotHold) adopt(all *robots.Robots) (isStored func() bool, err error) {
+	var hold holds.Hold
+	if err := json.Unmarshal([]byte(h.Detail), &hold); err != nil {
+		return nil, fmt.Errorf("invalid hold: %w", err)
+	}
+	return all.AdoptHold(h.Robot, hold)
 }
 
 // holdSet is an immutable set of holds. Its JSON is stored, and sent between the sides.
@@ -34,12 +40,9 @@ type holdSet struct {
 	Orders []holds.Order `json:"orders,omitempty"`
 }
 
-// holdSetOf skips anchors, because each hold that this release makes has a record with its details.
 func holdSetOf(records []robots.StoredHold) (set holdSet) {
 	for _, record := range records {
-		if record.Detail != "" {
-			set.Holds = append(set.Holds, robotHold{record.Robot, record.Detail})
-		}
+		set.Holds = append(set.Holds, robotHold{record.Robot, api.EncodeValue(record.Hold)})
 	}
 	return set
 }

@@ -1,16 +1,13 @@
 package standbytest
 
 import (
-	"maps"
-	"slices"
 	"time"
 
 	"callboard/bridge/drive/holds"
+	"callboard/bridge/drive/ledger"
 	"callboard/bridge/drive/motion"
 	"callboard/bridge/drive/sender"
-	"callboard/bridge/drive/stopkeys"
 	"callboard/bridge/extensions/standby"
-	"callboard/bridge/overlay"
 	"callboard/bridge/overlay/api"
 	"callboard/player"
 )
@@ -32,27 +29,27 @@ type holdPromise struct {
 type pilot struct {
 	*side
 	machine motion.Machine
-	records []stopkeys.Hold // in the store
-	order   int             // the number of its latest hold, take or release; 0: none
-	holding bool            // that was a hold or take
-	taken   bool            // that was a take
+	records []ledger.StoredHold // in the store
+	order   int                 // the number of its latest hold, take or release; 0: none
+	holding bool                // that was a hold or take
+	taken   bool                // that was a take
 }
 
 // startPilot inherits the hold in the side's store.
 func (s *side) startPilot() {
-	keys := stopkeys.Keys{}
+	stored := api.Spaces{}
 	for _, b := range s.log {
-		for _, r := range b.records {
-			if key, value, ok := overlay.ParsePublishing(r); ok {
-				keys[key] = value != 0
-			}
-		}
+		stored.Restore(b.records, api.SpaceHolds)
 	}
-	p := &pilot{side: s, records: keys.Holds()}
+	records, err := api.DecodeValues[ledger.StoredHold](stored[api.SpaceHolds])
+	if err != nil {
+		failf("%s: %v", s.name, err)
+	}
+	p := &pilot{side: s, records: records}
 	s.pilot = p
 	p.machine.Connected([]player.Addr{base})
 	for _, h := range p.records {
-		p.machine.Hold(holds.Hold{By: h.By, Since: h.Since})
+		p.machine.Hold(h.Hold)
 	}
 	p.run()
 }
@@ -148,13 +145,9 @@ func (p *pilot) keep(list holds.List) {
 	outdated := p.records
 	p.records = nil
 	for _, hold := range list {
-		p.records = append(p.records, stopkeys.Hold{Robot: "r", By: hold.By, Since: hold.Since})
+		p.records = append(p.records, ledger.StoredHold{Place: ledger.Place{Robot: "r"}, Hold: hold})
 	}
-	changes := stopkeys.HoldChanges(p.records, outdated)
-	var records []api.Record
-	for _, key := range slices.Sorted(maps.Keys(changes)) {
-		records = append(records, overlay.NewHoldRecord(key, changes[key]))
-	}
+	records := ledger.HoldChanges(p.records, outdated).Records(api.SpaceHolds)
 	p.store(records, func(index uint64) {
 		p.synced = len(p.log)
 		p.machine.Kept(p.clock(), nil)

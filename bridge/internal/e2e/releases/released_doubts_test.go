@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"callboard/bridge/extensions/ros/roslive/roslivetest"
+	"callboard/bridge/overlay/api"
 	"callboard/internal/testing/rig"
 	"callboard/player"
 	"callboard/player/iface"
@@ -79,7 +80,7 @@ func TestReleasedDoubts(t *testing.T) {
 		free := rig.Of(t).FreeAddress
 		absent := doubtAddresses{Zeroed: free(), Localized: free(), Lapsed: free(), Unlocalized: free(), Cart: "ws://" + free()}
 		d.loadDoubts(absent)
-		want := partsOf(d.storedKeys("A"))
+		want := partsOf(d.storedValues("A"))
 		if missing := missingDoubts(want); len(missing) > 0 {
 			t.Fatalf("the release's records lack %v", missing)
 		}
@@ -91,7 +92,7 @@ func TestReleasedDoubts(t *testing.T) {
 			broker.Stop()
 		}
 		for _, side := range d.sides {
-			if diff := cmp.Diff(want, partsOf(d.storedKeys(side))); diff != "" {
+			if diff := cmp.Diff(want, partsOf(d.storedValues(side))); diff != "" {
 				t.Errorf("records in %s (-release +now):\n%s", side, diff)
 			}
 		}
@@ -150,8 +151,8 @@ func TestWriteReleasedDoubts(t *testing.T) {
 			return stop
 		}
 		awaitDelay := func(text string) {
-			d.awaitKeys("A", func(keys []string) []string {
-				return missingKinds([]string{partsOf(keys)["zeroed delays"]}, []string{text})
+			d.awaitValues("A", func(stored api.Spaces) []string {
+				return missingKinds([]string{partsOf(stored)["zeroed delays"]}, []string{text})
 			})
 		}
 
@@ -168,7 +169,7 @@ func TestWriteReleasedDoubts(t *testing.T) {
 		d.awaitRule("zeroed", "placed", "blind")
 		zeroed.stop()
 		for _, side := range d.sides {
-			d.awaitKeys(side, func(keys []string) []string { return missingDoubts(partsOf(keys)) })
+			d.awaitValues(side, func(stored api.Spaces) []string { return missingDoubts(partsOf(stored)) })
 		}
 		d.awaitCommit()
 		stop(os.Kill)

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"callboard/bridge/overlay/api"
 	"callboard/internal/testing/rig"
 )
 
@@ -43,7 +44,7 @@ limit = { speed = 0 }
 
 // TestReleasedEvents starts brokers on stores in which a release knew that door and gate were open,
 // and had then refused a reading of gate. Their program resumes its session, and publishes nothing.
-// TestReleasedKeys in extensions/publishing/hosting checks each field of these stores' keys.
+// TestReleasedValues in extensions/publishing/hosting checks each field of these stores' values.
 func TestReleasedEvents(t *testing.T) {
 	eachArchive(t, "events", 3, func(t *testing.T, d *deployment) {
 		d.loadStream(func(message []byte) []byte { return message })
@@ -61,17 +62,17 @@ func TestReleasedEvents(t *testing.T) {
 	})
 }
 
-// TestWriteReleasedEvents generates the data that TestReleasedEvents and TestReleasedKeys read.
+// TestWriteReleasedEvents generates the data that TestReleasedEvents and TestReleasedValues read.
 func TestWriteReleasedEvents(t *testing.T) {
 	writeArchives(t, "events", []string{"killed", "pair", "stream"}, func(d *deployment) {
 		tables := d.parkedPlayers("r0") + storedEventRules
-		kinds := []string{"#published ", "#event ", "#miss ", `"spells"`}
+		kinds := []string{`"published":{`, `"events":{`, `"misses":{`, `\"spells\"`}
 		neighbourLinks := rig.Of(d.t).FreeAddress()
 		hasNeighbour := d.kind == "killed"
 		if hasNeighbour {
 			d.links = []string{rig.Of(d.t).FreeAddress()}
 			tables += neighbourTables("b2", neighbourLinks)
-			kinds = append(kinds, "#handover ")
+			kinds = append(kinds, `"handovers":{`)
 		}
 		stop := d.startRelease(tables)
 		d.awaitRule("r0", "door", "blind")
@@ -90,13 +91,12 @@ func TestWriteReleasedEvents(t *testing.T) {
 			d.startNeighbour(neighbourLinks, "button2")
 		}
 		for _, side := range d.sides {
-			d.awaitKeys(side, func(keys []string) []string { return missingKinds(keys, kinds) })
+			d.awaitValues(side, func(stored api.Spaces) []string { return missingKinds([]string{api.EncodeValue(stored)}, kinds) })
 		}
 		d.awaitCommit()
 		stop(os.Kill)
 		hello := wireObject{"client": "doors", "session": program.welcome["session"], "attachment": program.welcome["attachment"].(float64) + 1}
 		d.writeJSON(filepath.Join(d.dir, "hello.json"), hello)
-		d.writeJSON(filepath.Join(d.dir, "keys.json"), d.storedKeys("A"))
 	})
 }
 

@@ -11,9 +11,7 @@ import (
 	"testing"
 
 	"callboard/bridge/benchtest"
-	"callboard/bridge/overlay"
 	"callboard/bridge/overlay/api"
-	"callboard/bridge/robots/members"
 	"callboard/internal/testing/rig"
 )
 
@@ -73,26 +71,13 @@ func TestReleasedMembers(t *testing.T) {
 }
 
 // loadMembers loads the store with other addresses, because a broker drops the records of a
-// robot whose address has changed. It checks that each record is read without loss.
+// robot whose address has changed.
 func (d *deployment) loadMembers(addresses *strings.Replacer) {
-	var keys string
-	d.loadEdited(func(records []api.Record) {
-		for _, record := range records {
-			key, _, _ := overlay.ParsePublishing(record)
-			if !strings.HasPrefix(key, "#member ") {
-				continue
-			}
-			if parsed, _ := members.Parse(key); parsed.Key() != key {
-				d.t.Errorf("%s was read as %s", key, parsed.Key())
-			}
-			keys += key + "\n"
-			record.(*api.ToldRecord).Robot = addresses.Replace(key)
-		}
-	})
-	for _, kind := range []string{"member", "route", "sensor", "ros", "forgotten"} {
-		if !strings.Contains(keys, fmt.Sprintf("#member {%q:", kind)) {
-			d.t.Fatalf("no %s record among:\n%s", kind, keys)
-		}
+	d.loadReplaced(addresses)
+	stored := api.EncodeValue(d.storedValues("A"))
+	kinds := []string{`"members":{`, `"routes":{`, `\"sensors\"`, `\"ros\"`, `\"forgotten\"`}
+	if missing := missingKinds([]string{stored}, kinds); len(missing) > 0 {
+		d.t.Fatalf("no %v among %s", missing, stored)
 	}
 }
 

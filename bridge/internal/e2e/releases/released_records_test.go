@@ -5,7 +5,6 @@ package releases
 import (
 	"context"
 	"fmt"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -13,10 +12,10 @@ import (
 	"testing"
 
 	"callboard/bridge/benchtest"
-	"callboard/bridge/overlay"
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots/memory"
 	"callboard/bridge/store"
+	"callboard/bridge/store/migration"
 	"callboard/internal/testing/rig"
 	"callboard/player"
 	"callboard/player/client"
@@ -76,7 +75,7 @@ func TestReleasedRecords(t *testing.T) {
 	eachArchive(t, "records", 3, func(t *testing.T, d *deployment) {
 		absent := recordAddresses{R0: rig.Of(t).FreeAddress(), R1: rig.Of(t).FreeAddress(), Cart: "ws://" + rig.Of(t).FreeAddress()}
 		d.loadRecords(absent)
-		want := partsOf(d.storedKeys("A"))
+		want := partsOf(d.storedValues("A"))
 		if missing := missingParts(want); len(missing) > 0 {
 			t.Fatalf("the release's records lack %v", missing)
 		}
@@ -88,7 +87,7 @@ func TestReleasedRecords(t *testing.T) {
 			broker.Stop()
 		}
 		for _, side := range d.sides {
-			if diff := cmp.Diff(want, partsOf(d.storedKeys(side))); diff != "" {
+			if diff := cmp.Diff(want, partsOf(d.storedValues(side))); diff != "" {
 				t.Errorf("records in %s (-release +now):\n%s", side, diff)
 			}
 		}
@@ -127,7 +126,7 @@ func TestWriteReleasedRecords(t *testing.T) {
 		button.pressButton("r0")
 		button.answerPings()
 		for _, side := range d.sides {
-			d.awaitKeys(side, func(keys []string) []string { return missingParts(partsOf(keys)) })
+			d.awaitValues(side, func(stored api.Spaces) []string { return missingParts(partsOf(stored)) })
 		}
 		d.awaitCommit()
 		stop(os.Kill)
@@ -170,21 +169,26 @@ func (d *deployment) loadRecords(current recordAddresses) {
 	d.loadReplaced(strings.NewReplacer(stored.R0, current.R0, stored.R1, current.R1, stored.Cart, current.Cart))
 }
 
-// loadReplaced loads the store, and replaces the addresses in its keys.
+// loadReplaced loads the store, and replaces the addresses in its values.
 func (d *deployment) loadReplaced(addresses *strings.Replacer) {
 	d.loadEdited(func(records []api.Record) {
 		for _, record := range records {
-			if key, _, ok := overlay.ParsePublishing(record); ok {
-				record.(*api.ToldRecord).Robot = addresses.Replace(key)
+			switch r := record.(type) {
+			case *migration.Told: // in a stream
+				r.Robot = addresses.Replace(r.Robot)
+			case *api.PutRecord:
+				r.Key = addresses.Replace(r.Key)
+				r.Value = addresses.Replace(r.Value)
 			}
 		}
 	})
 }
 
 // partsOf returns the JSON of the records' parts, by "ROBOT PART".
-func partsOf(keys []string) map[string]string {
+func partsOf(stored api.Spaces) map[string]string {
 	parts := map[string]string{}
-	for _, entry := range memory.Decode(keys) {
+	entries, _ := memory.Decode(stored[api.SpaceRecords]) // an unread part is then missing
+	for _, entry := range entries {
 		record := entry.Record()
 		for name, text := range record.Parts {
 			parts[record.Of.Robot+" "+name] = text
@@ -202,15 +206,15 @@ func missingParts(parts map[string]string) []string {
 	return missing
 }
 
-// storedKeys returns the keys of records and of publishing in a side's data directory.
-func (d *deployment) storedKeys(side string) []string {
-	keys, err := d.readKeys(side)
+// storedValues returns the values in a side's data directory.
+func (d *deployment) storedValues(side string) api.Spaces {
+	values, err := d.readValues(side)
 	d.must(err)
-	return keys
+	return values
 }
 
-// readKeys opens a copy, so that a broker may be running and a killed one's tail is kept.
-func (d *deployment) readKeys(side string) ([]string, error) {
+// readValues opens a copy, so that a broker may be running and a killed one's tail is kept.
+func (d *deployment) readValues(side string) (api.Spaces, error) {
 	dir := d.t.TempDir()
 	if err := os.CopyFS(dir, os.DirFS(filepath.Join(d.dir, side))); err != nil {
 		return nil, err
@@ -224,24 +228,24 @@ func (d *deployment) readKeys(side string) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	keys := map[string]bool{}
+	values := api.Spaces{}
 	for _, record := range all.Records {
-		if key, value, _ := overlay.ParsePublishing(record); value != 0 {
-			keys[key] = true
+		if put, isPut := record.(*api.PutRecord); isPut {
+			values.Put(put)
 		}
 	}
-	return slices.Sorted(maps.Keys(keys)), nil
+	return values, nil
 }
 
-// awaitKeys waits until findMissing finds nothing missing among a running side's keys.
-func (d *deployment) awaitKeys(side string, findMissing func(keys []string) []string) {
+// awaitValues waits until findMissing finds nothing missing among a running side's values.
+func (d *deployment) awaitValues(side string, findMissing func(stored api.Spaces) []string) {
 	d.t.Helper()
 	var missing []string
 	var readErr error // a copy can be torn by a commit
-	err := benchtest.Until(d.ctx, "the keys are stored", func() (bool, error) {
-		var keys []string
-		keys, readErr = d.readKeys(side)
-		missing = findMissing(keys)
+	err := benchtest.Until(d.ctx, "the values are stored", func() (bool, error) {
+		var stored api.Spaces
+		stored, readErr = d.readValues(side)
+		missing = findMissing(stored)
 		return readErr == nil && len(missing) == 0, nil
 	})
 	if err != nil {

@@ -12,6 +12,7 @@ import (
 
 	"callboard/bridge/drive/holds"
 	"callboard/bridge/drive/motion"
+	"callboard/bridge/overlay/api"
 	"callboard/internal/testing/soaktest"
 	"callboard/player"
 	"callboard/subscribe/protocol"
@@ -26,7 +27,7 @@ var drivenBase = player.Addr{Interf: player.InterfacePosition2D}
 type site struct {
 	name   string
 	book   *holds.Book // nil while it is down
-	keys   []string    // in its store
+	orders api.Values  // in its store
 	cutOff bool
 	knows  map[*instruction]bool // the judge's account of the holds on patterns that it has heard of
 }
@@ -86,7 +87,7 @@ func (n *network) reaches(a, b *site) bool {
 
 // start starts a broker from its store. Its robots wait until it has asked the others.
 func (n *network) start(s *site) {
-	state, _ := holds.ParseKeys(s.keys)
+	state, _ := holds.ParseValues(s.orders)
 	s.book = new(holds.Book)
 	s.book.Start(s.name, uint64(n.now.UnixMicro()), true)
 	s.book.Merge(state)
@@ -325,7 +326,7 @@ func (n *network) settle() {
 	n.now = n.now.Add(time.Second)
 	for _, s := range n.sites {
 		if s.book != nil {
-			s.keys = slices.Sorted(maps.Keys(s.book.State().Keys()))
+			s.orders = s.book.State().Values()
 		}
 	}
 	for _, m := range n.members {

@@ -4,6 +4,7 @@ package membership
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"sync"
@@ -13,7 +14,6 @@ import (
 	"callboard/bridge/overlay"
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots/members"
-	"callboard/bridge/robots/memory"
 	"callboard/bridge/robots/poses"
 	"callboard/internal/deadline"
 	"callboard/subscribe/protocol"
@@ -27,8 +27,8 @@ type Config struct {
 
 	Presence        func(robot string) (world string, poseless, found bool) // of a local robot
 	Stages          func() []*poses.Stage
-	ReplaceKeys     func(before, after map[string]bool) // in the store; never waits
-	FindsRobots     func() bool                         // nil: it does not
+	StoreLater      func([]api.Record) // never waits
+	FindsRobots     func() bool        // nil: it does not
 	FindsNeighbours bool
 }
 
@@ -42,38 +42,34 @@ type LocalRobots interface {
 type Roll struct {
 	Config
 
-	mu     sync.Mutex
-	stored map[string]bool          // keys
-	routes map[string]members.Route // to the brokers of members
+	mu            sync.Mutex
+	storedMembers api.Values
+	storedRoutes  api.Values
+	routes        map[string]members.Route // to the brokers of members
 }
 
 // New registers the question "members".
 func New(c Config) *Roll {
-	r := &Roll{Config: c, stored: map[string]bool{}, routes: map[string]members.Route{}}
+	r := &Roll{Config: c, routes: map[string]members.Route{}}
 	peers.Handle(c.Network, "members", r.answerMembers)
 	return r
 }
 
-// Restore takes the members from the stored keys, and returns the keys of local robots' records.
-func (r *Roll) Restore(keys []string) (local []string) {
-	var remote []members.Member
-	for _, key := range keys {
-		record, ok := members.Parse(key)
-		switch {
-		case memory.IsKey(key):
-			local = append(local, key)
-			continue
-		case !ok:
-			continue
-		case record.Member.Robot != "":
-			remote = append(remote, record.Member)
-		case len(record.Route) > 0:
-			r.routes[record.Route.Broker()] = record.Route
+// Restore takes the stored members, and the routes to their brokers.
+func (r *Roll) Restore(storedMembers, storedRoutes api.Values) {
+	r.storedMembers = storedMembers
+	r.storedRoutes = storedRoutes
+	remote, unreadMembers := api.DecodeValues[members.Member](storedMembers)
+	routes, unreadRoutes := api.DecodeValues[members.Route](storedRoutes)
+	if err := errors.Join(unreadMembers, unreadRoutes); err != nil {
+		r.Network.Log.Error("a stored robot of another broker cannot be read; check the conditions across robots", "error", err)
+	}
+	for _, route := range routes {
+		if len(route) > 0 {
+			r.routes[route.Broker()] = route
 		}
-		r.stored[key] = true
 	}
 	r.Remote.Restore(remote)
-	return local
 }
 
 // Start begins to store and review the members, until ctx ends.
@@ -98,26 +94,28 @@ func (r *Roll) mirrorMembers(ctx context.Context) {
 	}
 }
 
-// Store queues the records that have changed, as one batch. The caller must not be the broker's goroutine.
+// Store queues the values that have changed, as one batch. The caller must not be the broker's goroutine.
 func (r *Roll) Store() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	wanted := map[string]bool{}
+	wantedMembers := api.Values{}
 	brokers := map[string]bool{}
 	for _, member := range r.Remote.All() {
-		wanted[members.Record{Member: member}.Key()] = true
+		wantedMembers[member.Key()] = api.EncodeValue(member)
 		brokers[member.Broker] = true
 	}
 	maps.DeleteFunc(r.routes, func(broker string, _ members.Route) bool { return !brokers[broker] })
-	for _, route := range r.routes {
-		wanted[members.Record{Route: route}.Key()] = true
+	wantedRoutes := api.Values{}
+	for broker, route := range r.routes {
+		wantedRoutes[broker] = api.EncodeValue(route)
 	}
-	before := r.stored
-	if maps.Equal(wanted, before) {
-		return
+	records := r.storedMembers.ChangesTo(wantedMembers).Records(api.SpaceMembers)
+	records = append(records, r.storedRoutes.ChangesTo(wantedRoutes).Records(api.SpaceRoutes)...)
+	r.storedMembers = wantedMembers
+	r.storedRoutes = wantedRoutes
+	if records != nil {
+		r.StoreLater(records)
 	}
-	r.stored = wanted
-	r.ReplaceKeys(before, wanted)
 }
 
 // noteRoutes takes the present routes to the brokers of members, and reports whether one has

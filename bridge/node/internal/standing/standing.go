@@ -56,12 +56,8 @@ func (o *Orders) Accept(m protocol.Command, from sender.Sender, grant clientapi.
 
 // Restore opens the book with the stored orders, and lists those that stand.
 func (o *Orders) Restore() {
-	state, unread := o.Store.RestoreOrders()
-	for _, key := range unread {
-		o.Network.Log.Error("a stored hold on a pattern cannot be read; check the holds", "record", key)
-	}
 	o.Book.Start(string(o.Network.ID), uint64(o.Network.Now()), o.Network.IsLinked())
-	o.Book.Merge(state)
+	o.Book.Merge(o.Store.StoredOrders())
 	for _, h := range o.Book.Standing() {
 		o.Network.Log.Warn("a hold on a pattern is standing; it holds each matching robot until it is released",
 			"pattern", h.Pattern, "held_by", holds.List{h}.Describe(o.Network.Now().Seconds()))

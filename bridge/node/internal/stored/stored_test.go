@@ -4,7 +4,7 @@ import (
 	"context"
 	"testing"
 
-	"callboard/bridge/drive/stopkeys"
+	"callboard/bridge/drive/ledger"
 	"callboard/bridge/overlay/api"
 )
 
@@ -25,16 +25,16 @@ func TestLossRevivesClearedStop(t *testing.T) {
 	first := New(storeAtOnce)
 	first.Store = &store
 	for _, due := range []bool{true, false} {
-		if err := first.OweStops(t.Context(), []stopkeys.Stop{{Robot: "r0"}}, due); err != nil {
+		if err := first.OweStops(t.Context(), []ledger.Stop{{Robot: "r0"}}, due); err != nil {
 			t.Fatal(err)
 		}
 		next := New(storeAtOnce)
 		next.Restore(store.records)
-		if next.Owed("r0") != due {
+		if (next.OwedStops() != nil) != due {
 			t.Errorf("owed = %v was not restored", due)
 		}
 		next.AssumeOwed()
-		if !next.Owed("r0") {
+		if len(next.OwedStops()) != 1 {
 			t.Error("no stop is owed after a loss")
 		}
 	}
