@@ -312,7 +312,7 @@ func (d *deployment) robot(name string) (robot *benchtest.Fleet, table string, s
 func (d *deployment) start(players string, run func(configuration string)) {
 	outer, inner := []string{rig.Of(d.t).FreeAddress(), rig.Of(d.t).FreeAddress()}, []string{rig.Of(d.t).FreeAddress(), rig.Of(d.t).FreeAddress()}
 	for i, side := range d.sides {
-		text := fmt.Sprintf("[broker]\nid = \"b1\"\nlisten = %q\ndata = %q\nheartbeat = 20.0\n", outer[i], filepath.Join(d.dir, side))
+		text := fmt.Sprintf("[beacon]\nannounce = false\n[broker]\nid = \"b1\"\nlisten = %q\ndata = %q\nheartbeat = 20.0\n", outer[i], filepath.Join(d.dir, side))
 		if d.links != nil {
 			text += fmt.Sprintf("links = %q\n", d.links[i])
 		}

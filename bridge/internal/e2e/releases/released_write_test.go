@@ -35,30 +35,35 @@ func TestWriteReleasedStores(t *testing.T) {
 	}
 	for _, kind := range kinds {
 		t.Run(kind, func(t *testing.T) {
-			d, out := newDeployment(t, release, kind), t.TempDir()
-			clients := d.populate()
-			d.must(os.CopyFS(out, os.DirFS(d.dir)))
-			if kind == "stream" {
-				d.writeJSON(filepath.Join(out, "stream.json"), d.dumpStream())
-			}
-			// The expected messages are those that the release itself delivers from this data.
-			d.startRelease("")
-			for _, c := range clients {
-				conn := d.hello(c.Hello)
-				d.must(conn.SetReadDeadline(time.Now().Add(time.Second)))
-				for m := (wireObject{}); conn.ReadJSON(&m) == nil; m = (wireObject{}) {
-					if m["op"] == "notify" || m["op"] == "gap" {
-						c.Inbox = append(c.Inbox, m)
-						conn.ack(m)
-					} else if m["state"] == "away" {
-						c.Away = append(c.Away, m["robot"].(string))
-					}
-				}
-			}
-			d.writeJSON(filepath.Join(out, "clients.json"), clients)
-			d.pack(out, filepath.Join("../../../testdata/releases", release))
+			d := newDeployment(t, release, kind)
+			d.packWithInboxes(d.populate(), "")
 		})
 	}
+}
+
+// packWithInboxes archives a stopped release's data in a folder. It then restarts the release,
+// and adds the messages that it delivers to each client, as the expected ones.
+func (d *deployment) packWithInboxes(clients []*storedClient, folder string) {
+	out := d.t.TempDir()
+	d.must(os.CopyFS(out, os.DirFS(d.dir)))
+	if d.kind == "stream" {
+		d.writeJSON(filepath.Join(out, "stream.json"), d.dumpStream())
+	}
+	d.startRelease("")
+	for _, c := range clients {
+		conn := d.hello(c.Hello)
+		d.must(conn.SetReadDeadline(time.Now().Add(time.Second)))
+		for m := (wireObject{}); conn.ReadJSON(&m) == nil; m = (wireObject{}) {
+			if m["op"] == "notify" || m["op"] == "gap" {
+				c.Inbox = append(c.Inbox, m)
+				conn.ack(m)
+			} else if m["state"] == "away" {
+				c.Away = append(c.Away, m["robot"].(string))
+			}
+		}
+	}
+	d.writeJSON(filepath.Join(out, "clients.json"), clients)
+	d.pack(out, filepath.Join("../../../testdata/releases", d.release, folder))
 }
 
 // writeArchives packs into a folder, for each kind of store, the data that populate leaves.
