@@ -2,7 +2,7 @@
 
 package experiment
 
-// The quick build leaves out the statistics library, which is slow to compile, and refuses --summary.
+// The quick build leaves out the statistics library and refuses --summary.
 
 func wilsonInterval(int, int) *Interval { return nil }
 

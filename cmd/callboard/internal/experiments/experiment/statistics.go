@@ -5,8 +5,8 @@ package experiment
 import (
 	"math"
 
-	"gonum.org/v1/gonum/stat"
-	"gonum.org/v1/gonum/stat/distuv"
+	"gonum.org/v1/gonum/floats"
+	"gonum.org/v1/gonum/mathext" // not gonum/stat, which would compile all of gonum's linear algebra
 )
 
 // upperQuantile bounds a two-sided 95 % interval.
@@ -17,7 +17,7 @@ func wilsonInterval(passed, runs int) *Interval {
 	if runs == 0 {
 		return nil
 	}
-	z := distuv.UnitNormal.Quantile(upperQuantile)
+	z := mathext.NormalQuantile(upperQuantile)
 	n := float64(runs)
 	k := float64(passed)
 	centre := (k + z*z/2) / (n + z*z)
@@ -37,18 +37,37 @@ func estimate(sample []float64) (e Estimate) {
 	if len(sample) == 0 {
 		return e
 	}
-	mean, sd := stat.MeanStdDev(sample, nil)
+	n := float64(len(sample))
+	mean := floats.Sum(sample) / n
+	sd := standardDeviation(sample, mean)
 	if isFinite(mean) {
 		e.Mean = &mean
 	}
 	if len(sample) < 2 || !isFinite(sd) {
 		return e
 	}
-	n := float64(len(sample))
-	margin := distuv.StudentsT{Sigma: 1, Nu: n - 1}.Quantile(upperQuantile) * stat.StdErr(sd, n)
+	margin := upperStudentQuantile(n-1) * (sd / math.Sqrt(n))
 	e.SD = &sd
 	e.Interval = &Interval{mean - margin, mean + margin}
 	return e
+}
+
+// standardDeviation returns a sample's standard deviation, by the corrected two-pass algorithm.
+func standardDeviation(sample []float64, mean float64) float64 {
+	var squares, roundingError float64
+	for _, value := range sample {
+		deviation := value - mean
+		squares += deviation * deviation
+		roundingError += deviation
+	}
+	n := float64(len(sample))
+	return math.Sqrt((squares - roundingError*roundingError/n) / (n - 1))
+}
+
+// upperStudentQuantile returns the upperQuantile of Student's t distribution.
+func upperStudentQuantile(degreesOfFreedom float64) float64 {
+	x := mathext.InvRegIncBeta(degreesOfFreedom/2, 0.5, 2*(1-upperQuantile))
+	return math.Sqrt(degreesOfFreedom * (1 - x) / x)
 }
 
 func isFinite(v float64) bool { return !math.IsNaN(v) && !math.IsInf(v, 0) }
