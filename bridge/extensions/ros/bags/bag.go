@@ -6,11 +6,11 @@ import (
 	"errors"
 	"fmt"
 	"sync"
-	"sync/atomic"
 
 	"callboard/bridge/extensions/ros/rosbag"
 	"callboard/bridge/extensions/ros/toplayer"
 	"callboard/bridge/recording"
+	"callboard/internal/concurrent"
 	"callboard/internal/problem"
 	"callboard/internal/rosdef"
 	"callboard/player"
@@ -37,7 +37,7 @@ type bag struct {
 	size    int64
 	tempDir string
 	ctx     context.Context
-	idle    atomic.Pointer[rosbag.Reader] // kept, because opening a bag counts its messages
+	idle    concurrent.Pointer[rosbag.Reader] // kept, because opening a bag counts its messages
 	listed  []*rosbag.Topic
 	sent    map[string][]*rosbag.Topic // those with messages, by name
 	plan    func() (*recording.World, error)
@@ -47,7 +47,7 @@ type bag struct {
 	full      *bagView // after the group's survey
 	frameless func() *bagView
 	types     map[topicKey]func() (*rosdef.Type, error)
-	misfit    atomic.Pointer[problem.Problem]
+	misfit    concurrent.Pointer[problem.Problem]
 }
 
 type topicKey struct{ name, kind, encoding string }

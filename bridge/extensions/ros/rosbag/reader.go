@@ -14,7 +14,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/klauspost/compress/zstd"
+	"callboard/internal/mcap"
 
 	"callboard/internal/bagfile"
 	"callboard/internal/problem"
@@ -108,7 +108,7 @@ type Reader struct {
 	cursor  cursor // of the current part, or nil
 
 	scratch  scratch
-	zstd     *zstd.Decoder
+	zstd     mcap.ZstdDecoder
 	expanded []byte // the last decompressed message
 }
 

@@ -85,9 +85,11 @@ func (r *Reader) expand(m Message) (_ Message, err error) {
 		return m, nil
 	}
 	if r.zstd == nil {
-		if r.zstd, err = newZstd(nil); err != nil {
+		decoder, err := newZstd(nil)
+		if err != nil {
 			return Message{}, err
 		}
+		r.zstd = decoder
 	}
 	if r.expanded, err = r.zstd.DecodeAll(m.Data, r.expanded[:0]); err != nil {
 		return Message{}, r.Problem(fmt.Sprintf("decompressing a message of %q: %v", m.Topic.Name, err))

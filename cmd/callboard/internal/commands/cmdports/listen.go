@@ -8,12 +8,13 @@ import (
 	"syscall"
 
 	"callboard/bridge"
+	"callboard/bridge/gateway"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 )
 
 // PrintGateway prints a line for each port where Player programs find robots.
-func PrintGateway(env *cmdutil.Env, b *bridge.Bridge) {
-	for _, port := range b.GatewayPorts() {
+func PrintGateway(env *cmdutil.Env, ports []gateway.Port) {
+	for _, port := range ports {
 		printPort(env, port.Address, port.Robots)
 	}
 }

@@ -67,7 +67,7 @@ func (r *reloader) reload(b *bridge.Bridge) {
 		r.logger.Warn("changed keys need a restart and were not applied", "keys", strings.Join(restart, ", "))
 	}
 	if !reflect.DeepEqual(ports, b.GatewayPorts()) {
-		cmdports.PrintGateway(r.env, b)
+		cmdports.PrintGateway(r.env, b.GatewayPorts())
 	}
 	r.logger.Info("configuration reloaded")
 }

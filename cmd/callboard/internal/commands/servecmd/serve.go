@@ -82,7 +82,7 @@ SIGHUP reloads the configuration.`,
 			var b *bridge.Bridge
 			b, err = bridge.New(bridge.Config{
 				Config: settings, Page: env.Page, World: r.plan, ViewClip: clipViewer(env.Page, logger), Stop: ctx.Done(), Logger: logger, Types: types,
-				Serves: func() { cmdports.PrintGateway(env, b) }, Host: env.Host,
+				Serves: func() { cmdports.PrintGateway(env, b.GatewayPorts()) }, Host: env.Host,
 			})
 			switch {
 			case errors.Is(err, store.ErrStopped):

@@ -29,7 +29,7 @@ func (d *demoRun) announce(n *demo.Cluster, s *demoFloors) {
 	}
 	s.ports.Print(env)
 	for _, b := range n.Brokers() {
-		cmdports.PrintGateway(env, b)
+		cmdports.PrintGateway(env, b.GatewayPorts())
 	}
 	broker := ""
 	if url := n.Brokers()[0].WebSocketURL(); url != cmdclient.ImpliedBroker(env) {
