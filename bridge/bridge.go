@@ -13,7 +13,6 @@ import (
 	"net"
 	"net/url"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -31,6 +30,7 @@ import (
 	"callboard/internal/longlock"
 	"callboard/internal/metric"
 	"callboard/internal/rosdef"
+	"callboard/internal/sorting"
 	"callboard/player"
 	"callboard/player/floorplan"
 	"callboard/subscribe/condition"
@@ -214,7 +214,7 @@ func (b *Bridge) words() any {
 		Zones  map[string][][2]float64 `json:"zones"`
 		Extras []string                `json:"extras"` // that there are at /api
 		Topics []condition.TopicWords  `json:"topics,omitempty"`
-	}{condition.Vocabulary(), b.settings.Load().Zones, slices.Sorted(maps.Keys(b.config.Extra)), condition.TopicVocabulary(topics)}
+	}{condition.Vocabulary(), b.settings.Load().Zones, sorting.Keys(b.config.Extra), condition.TopicVocabulary(topics)}
 }
 
 // scenario answers GET /api/scenario.

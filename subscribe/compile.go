@@ -1,10 +1,10 @@
 package subscribe
 
 import (
-	"maps"
 	"path"
 	"slices"
 
+	"callboard/internal/sorting"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/protocol"
 )
@@ -54,7 +54,7 @@ func (m *Matcher) compileTexts(s protocol.Subscription, freshness string, rewrit
 	if problem := m.addArguments(sub, p); problem != nil {
 		return nil, problem
 	}
-	for _, name := range slices.Sorted(maps.Keys(s.Select)) {
+	for _, name := range sorting.Keys(s.Select) {
 		p, problem := m.compile(rewrite(s.Select[name]), false)
 		if problem != nil {
 			problem.Message = "select " + name + ": " + problem.Message

@@ -1,6 +1,10 @@
 package subscribe
 
-import "slices"
+import (
+	"slices"
+
+	"callboard/internal/sorting"
+)
 
 // CustomFields returns the fields of custom that the condition and the selected
 // expressions name, sorted.
@@ -9,6 +13,6 @@ func (s *Subscription) CustomFields() []string {
 	for _, sel := range s.selected {
 		all = append(all, sel.program.CustomFields()...)
 	}
-	slices.Sort(all)
+	sorting.Sort(all)
 	return slices.Compact(all)
 }

@@ -1,9 +1,7 @@
 package subscribe
 
 import (
-	"maps"
-	"slices"
-
+	"callboard/internal/sorting"
 	"callboard/player"
 	"callboard/subscribe/internal/immutable"
 	"callboard/subscribe/view"
@@ -37,7 +35,7 @@ func (s *Session) primeEntries(first uint64, wanted func(*entry) bool) {
 	}
 	devices := s.eval.robot.Reporting()
 	due := map[*player.Device][]found{}
-	for _, n := range slices.Sorted(maps.Keys(fresh)) {
+	for _, n := range sorting.Keys(fresh) {
 		s.prime(fresh[n], devices, due)
 	}
 	for _, d := range devices {

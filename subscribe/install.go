@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+
+	"callboard/internal/sorting"
 )
 
 // Install makes set the whole set of key, as one change: each reading is
@@ -59,13 +61,13 @@ type Edit struct {
 // compare the rest of each set.
 func (m *Matcher) PrepareEdits(edits map[Key]Edit) *Change {
 	var d difference
-	for _, key := range slices.Sorted(maps.Keys(edits)) {
+	for _, key := range sorting.Keys(edits) {
 		edit, list := edits[key], m.keys[key]
 		if edit.Whole {
 			m.keep(key, m.differ(&d, key, list, present(slices.Collect(maps.Values(edit.Subscriptions))...)))
 			continue
 		}
-		for _, id := range slices.Sorted(maps.Keys(edit.Subscriptions)) {
+		for _, id := range sorting.Keys(edit.Subscriptions) {
 			from, found := slices.BinarySearchFunc(list, id, func(e *entry, id string) int { return cmp.Compare(e.sub.Spec.ID, id) })
 			to := from
 			if found {
@@ -111,7 +113,7 @@ func (c *Change) Publish() (version uint64) {
 
 // differ returns the entries of a set that replaces old, and adds those that come and go to d.
 func (m *Matcher) differ(d *difference, key Key, old []*entry, set []*Subscription) (next []*entry) {
-	sorted := slices.SortedStableFunc(slices.Values(set), func(a, b *Subscription) int { return cmp.Compare(a.Spec.ID, b.Spec.ID) })
+	sorted := sorting.SortedStableFunc(slices.Values(set), func(a, b *Subscription) int { return cmp.Compare(a.Spec.ID, b.Spec.ID) })
 	for i, sub := range sorted {
 		if i+1 < len(sorted) && sorted[i+1].Spec.ID == sub.Spec.ID {
 			continue // of one id the last counts

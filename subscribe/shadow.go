@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"callboard/internal/sorting"
 	"callboard/player"
 )
 
@@ -58,7 +59,7 @@ func (s *Session) Policies() (all []Policy, version uint64) {
 		}
 		all = append(all, p)
 	}
-	slices.SortFunc(all, func(a, b Policy) int { return cmp.Or(cmp.Compare(a.Key, b.Key), cmp.Compare(a.ID, b.ID)) })
+	sorting.SortFunc(all, func(a, b Policy) int { return cmp.Or(cmp.Compare(a.Key, b.Key), cmp.Compare(a.ID, b.ID)) })
 	return all, s.index.snapshot.version
 }
 

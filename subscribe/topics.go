@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"callboard/internal/sorting"
 	"callboard/player"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/input/remedy"
@@ -20,7 +21,7 @@ func (s *Subscription) Topics() []string {
 	for _, a := range s.arguments {
 		all = append(all, a.topics()...)
 	}
-	slices.Sort(all)
+	sorting.Sort(all)
 	return slices.Compact(all)
 }
 
@@ -164,6 +165,6 @@ func (m *Matcher) WantedTopics(robot string) (all []string) {
 			all = append(all, a.value.topics()...)
 		}
 	}
-	slices.Sort(all)
+	sorting.Sort(all)
 	return slices.Compact(all)
 }

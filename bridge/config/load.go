@@ -15,6 +15,7 @@ import (
 	"callboard/internal/charset"
 	"callboard/internal/problem"
 	"callboard/internal/safefile"
+	"callboard/internal/sorting"
 
 	"github.com/BurntSushi/toml"
 )
@@ -72,7 +73,7 @@ func finish(c *Config, problems problem.List, override func(*Config)) (*Config, 
 			problems = append(problems, c.UnusedRules(c.RobotNames())...)
 		}
 	}
-	slices.SortStableFunc(problems, func(a, b problem.Problem) int {
+	sorting.SortStableFunc(problems, func(a, b problem.Problem) int {
 		if a.File != b.File && c.source != nil && len(c.source.merged) > 0 {
 			return strings.Compare(a.File, b.File)
 		}

@@ -2,7 +2,6 @@ package config
 
 import (
 	"fmt"
-	"maps"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -12,6 +11,7 @@ import (
 
 	"callboard/internal/problem"
 	"callboard/internal/safefile"
+	"callboard/internal/sorting"
 )
 
 // LoadFiles is like Load for any number of files. It merges their tables key by key, and
@@ -70,7 +70,7 @@ type origin struct {
 
 // merge adds the keys of a later file's table to the merged table at path.
 func (r *reader) merge(path string, merged, later map[string]any, file *source) {
-	for _, name := range slices.Sorted(maps.Keys(later)) {
+	for _, name := range sorting.Keys(later) {
 		key := join(path, name)
 		old, isSet := merged[name]
 		oldTable, wasTable := old.(map[string]any)

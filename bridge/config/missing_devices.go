@@ -2,11 +2,11 @@ package config
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
 	"callboard/internal/problem"
+	"callboard/internal/sorting"
 	"callboard/player"
 )
 
@@ -15,7 +15,7 @@ var publishable = []string{"laser", "sonar", "position2d", "position3d", "power"
 
 // MissingDevices warns of the settings for devices that their robot lacks, given all devices of some robots.
 func (c *Config) MissingDevices(byRobot map[string][]*player.Device) (warnings problem.List) {
-	for _, robot := range slices.Sorted(maps.Keys(byRobot)) {
+	for _, robot := range sorting.Keys(byRobot) {
 		devices := byRobot[robot]
 		settings := c.Robot(robot)
 		warn := func(name string, key ...string) {
@@ -29,7 +29,7 @@ func (c *Config) MissingDevices(byRobot map[string][]*player.Device) (warnings p
 			text := fmt.Sprintf("robot %s has no device %s, so this setting has %s; its devices are %s", robot, name, effect, strings.Join(deviceNames(devices), ", "))
 			warnings = append(warnings, c.Warning(text, append([]string{"robot", robot}, key...)...))
 		}
-		for _, name := range slices.Sorted(maps.Keys(settings.Devices)) {
+		for _, name := range sorting.Keys(settings.Devices) {
 			interf, _, hasIndex := strings.Cut(name, ":")
 			timing := settings.Devices[name].Timing
 			isMember := hasIndex && (timing.Events != nil || timing.Period != nil)
@@ -72,6 +72,6 @@ func deviceNames(devices []*player.Device) (names []string) {
 			}
 		}
 	}
-	slices.Sort(names)
+	sorting.Sort(names)
 	return slices.Compact(names)
 }

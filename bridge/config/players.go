@@ -4,8 +4,9 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"slices"
 	"strings"
+
+	"callboard/internal/sorting"
 )
 
 func (k *checks) players() {
@@ -45,7 +46,7 @@ func (k *checks) named(key string) string {
 // r10); those of a CFG are not known here.
 func (p Player) Names() []string {
 	if p.Robots != nil {
-		return slices.SortedFunc(maps.Keys(p.Robots), byNumber)
+		return sorting.SortedFunc(maps.Keys(p.Robots), byNumber)
 	}
 	if p.Robot != "" {
 		return []string{p.Robot}
@@ -97,7 +98,7 @@ func (k *checks) robots(key string, robots map[string][]string) {
 		k.say(key, `is empty; expected names and devices, such as { r1 = ["laser:0"] }`)
 	}
 	owner := map[string]string{}
-	for _, name := range slices.Sorted(maps.Keys(robots)) {
+	for _, name := range sorting.Keys(robots) {
 		at := join(key, name)
 		k.say(at, nameProblem(name))
 		k.each(at, robots[name], deviceProblem)

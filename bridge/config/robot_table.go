@@ -3,13 +3,13 @@ package config
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"math"
 	"slices"
 	"strconv"
 	"strings"
 
 	"callboard/internal/problem"
+	"callboard/internal/sorting"
 	"callboard/player"
 )
 
@@ -53,7 +53,7 @@ func (t *table) device() (d Device) {
 // byName reads a table of tables whose names the user chooses.
 func byName[T any](t *table, read func(*table) T) map[string]T {
 	all := map[string]T{}
-	for _, name := range slices.Sorted(maps.Keys(t.keys)) {
+	for _, name := range sorting.Keys(t.keys) {
 		t.sub(name, func(t *table) { all[name] = read(t) })
 	}
 	return all
@@ -94,7 +94,7 @@ func (t *table) numbers(key string, into *[]float64) {
 }
 
 func (k *checks) robotTables() {
-	for _, name := range slices.Sorted(maps.Keys(k.c.Robots)) {
+	for _, name := range sorting.Keys(k.c.Robots) {
 		k.say(join("robot", name), nameProblem(name))
 		k.robot(join("robot", name), name, k.c.Robots[name])
 	}
@@ -105,7 +105,7 @@ func (k *checks) playerSettings(key string, p Player) {
 	if t := p.OpenTimeout; !(t >= 0 && t <= maxOpenTimeout) {
 		k.say(key+".open_timeout", fmt.Sprintf("is %v; expected a positive time of at most %d s", t, maxOpenTimeout))
 	}
-	for _, name := range slices.Sorted(maps.Keys(p.Settings)) {
+	for _, name := range sorting.Keys(p.Settings) {
 		k.robot(key, name, p.Settings[name])
 	}
 }
@@ -125,7 +125,7 @@ func (k *checks) robot(key, name string, r Robot) {
 	if !slices.Contains([]string{"", "origin", "continue"}, r.ZeroedOdometry) {
 		k.say(key+".zeroed_odometry", fmt.Sprintf("%q is unknown; expected origin or continue", problem.Short(r.ZeroedOdometry)))
 	}
-	for _, device := range slices.Sorted(maps.Keys(r.Devices)) {
+	for _, device := range sorting.Keys(r.Devices) {
 		k.device(join(key+".device", device), device, r.Devices[device])
 	}
 	k.topicTimings(key+".topic", r.Topics)
@@ -187,7 +187,7 @@ func (c *Config) unusedRobots() problem.List {
 		names = append(names, p.Names()...)
 	}
 	k := &checks{c: c}
-	for _, name := range slices.Sorted(maps.Keys(c.Robots)) {
+	for _, name := range sorting.Keys(c.Robots) {
 		if !slices.Contains(names, name) && !c.Robots[name].Published && len(k.problems) < maxProblems {
 			k.warn(join("robot", name), "matches no robot of a Player server; expected a name such as "+cmp.Or(problem.Nearest(name, names), names[0])+", or published = true")
 		}

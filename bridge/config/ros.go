@@ -6,7 +6,6 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
-	"maps"
 	"net/url"
 	"regexp"
 	"slices"
@@ -14,6 +13,7 @@ import (
 
 	"callboard/internal/problem"
 	"callboard/internal/safefile"
+	"callboard/internal/sorting"
 )
 
 // ROS is one [[ros]]: a foxglove_bridge to read.
@@ -219,7 +219,7 @@ func (c *Config) IsPlayerRobot(name string) bool {
 // PoseTopicWarnings warns about each pose_topic in the file for which isROS reports false.
 func (c *Config) PoseTopicWarnings(isROS func(robot string) bool) problem.List {
 	k := &checks{c: c}
-	for _, name := range slices.Sorted(maps.Keys(c.Robots)) {
+	for _, name := range sorting.Keys(c.Robots) {
 		if key := join("robot", name) + ".pose_topic"; c.Sets(key) && !isROS(name) {
 			k.warn(key, noPoseTopic)
 		}

@@ -10,6 +10,7 @@ import (
 
 	"callboard/bridge/robots/judge"
 	"callboard/internal/problem"
+	"callboard/internal/sorting"
 	"callboard/player"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
@@ -109,7 +110,7 @@ func (c *Config) LimitsDigest() string {
 	if len(lines) == 0 {
 		return ""
 	}
-	slices.Sort(lines)
+	sorting.Sort(lines)
 	return fmt.Sprintf("%.8x", sha256.Sum256([]byte(strings.Join(lines, "\n"))))
 }
 
@@ -271,8 +272,8 @@ func (k *checks) expressions(key string, r Rule, matcher *subscribe.Matcher, rec
 		inputs = append(inputs, view.KindPosition)
 	}
 	if valid {
-		slices.Sort(inputs)
-		slices.Sort(topics)
+		sorting.Sort(inputs)
+		sorting.Sort(topics)
 		k.timeoutInputs(key+".timeout", r, slices.Compact(inputs), slices.Compact(topics))
 	}
 }

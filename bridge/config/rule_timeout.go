@@ -3,12 +3,12 @@ package config
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
 
 	"callboard/internal/problem"
+	"callboard/internal/sorting"
 	"callboard/player"
 	"callboard/subscribe"
 	"callboard/subscribe/view"
@@ -31,7 +31,7 @@ func (t *table) timeout(r *Rule) {
 	}
 	t.sub("timeout", func(t *table) {
 		r.Timeouts = map[string]float64{}
-		for _, name := range slices.Sorted(maps.Keys(t.keys)) {
+		for _, name := range sorting.Keys(t.keys) {
 			seconds := float64(minTimeout) // so that a wrong type is only one problem
 			t.seconds(name, &seconds)
 			r.Timeouts[name] = seconds
@@ -43,7 +43,7 @@ func (k *checks) timeouts(key string, r Rule) {
 	if r.Timeout != 0 {
 		k.between(key, r.Timeout, minTimeout, maxTimeout, "s")
 	}
-	for _, name := range slices.Sorted(maps.Keys(r.Timeouts)) {
+	for _, name := range sorting.Keys(r.Timeouts) {
 		k.between(join(key, name), r.Timeouts[name], minTimeout, maxTimeout, "s")
 	}
 }
@@ -61,7 +61,7 @@ func (k *checks) timeoutInputs(key string, r Rule, inputs []view.Kind, topics []
 	if r.Timeout != 0 && len(names) > 1 {
 		k.warn(key, fmt.Sprintf("covers each of the rule's inputs (%s) that is not declared with events = true; name those that should time out, as in timeout = { NAME = %g }", strings.Join(names, ", "), r.Timeout))
 	}
-	for _, name := range slices.Sorted(maps.Keys(r.Timeouts)) {
+	for _, name := range sorting.Keys(r.Timeouts) {
 		switch {
 		case slices.Contains(topics, name), name == view.KindTopic.String() && len(topics) > 0:
 		case len(names) == 0:
@@ -75,7 +75,7 @@ func (k *checks) timeoutInputs(key string, r Rule, inputs []view.Kind, topics []
 // slowStreams warns of each declared period that a rule's timeout does not cover, on the robots that
 // the rule selects or names.
 func (k *checks) slowStreams(key string, r Rule, inputs []view.Kind, topics []string) {
-	for _, robot := range slices.Sorted(maps.Keys(k.c.Robots)) {
+	for _, robot := range sorting.Keys(k.c.Robots) {
 		isNamed := strings.Contains(r.When, `"`+robot+`"`) || strings.Contains(r.When, "'"+robot+"'")
 		if !isNamed && !subscribe.MatchesAny(r.Robots, robot) {
 			continue
@@ -88,7 +88,7 @@ func (k *checks) slowStreams(key string, r Rule, inputs []view.Kind, topics []st
 			}
 		}
 		settings := k.c.Robots[robot]
-		for _, device := range slices.Sorted(maps.Keys(settings.Devices)) {
+		for _, device := range sorting.Keys(settings.Devices) {
 			if i := slices.IndexFunc(inputs, func(kind view.Kind) bool { return namesInput(device, kind) }); i >= 0 {
 				check(device, inputs[i], settings.Devices[device].Period)
 			}

@@ -2,12 +2,12 @@ package config
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strconv"
 	"time"
 
 	"callboard/internal/problem"
+	"callboard/internal/sorting"
 )
 
 // reader turns a decoded TOML document into a Config and collects problems.
@@ -218,8 +218,8 @@ func (r *reader) table(path string, keys map[string]any, read func(*table)) {
 	r.dir = r.source.dirOf(path)
 	read(t)
 	r.dir = outerDir
-	known := slices.Sorted(slices.Values(t.known))
-	for _, key := range slices.Sorted(maps.Keys(keys)) {
+	known := sorting.Sorted(slices.Values(t.known))
+	for _, key := range sorting.Keys(keys) {
 		if _, found := slices.BinarySearch(known, key); found {
 			continue
 		}

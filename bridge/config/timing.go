@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"maps"
 	"regexp"
-	"slices"
 
 	"callboard/internal/problem"
+	"callboard/internal/sorting"
 	"callboard/player"
 )
 
@@ -85,7 +85,7 @@ func (k *checks) timing(key string, t Timing) {
 var declaredTopicName = regexp.MustCompile(`^/?[^/\s*?\[]+(/[^/\s*?\[]+)*$`)
 
 func (k *checks) topicTimings(key string, topics map[string]Timing) {
-	for _, name := range slices.Sorted(maps.Keys(topics)) {
+	for _, name := range sorting.Keys(topics) {
 		if !declaredTopicName.MatchString(name) {
 			k.say(join(key, name), fmt.Sprintf(`%q is not a topic; expected a name such as lift or "/doors/front"`, problem.Short(name)))
 		}

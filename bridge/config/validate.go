@@ -3,7 +3,6 @@ package config
 import (
 	"crypto/x509"
 	"fmt"
-	"maps"
 	"math"
 	"net"
 	"net/netip"
@@ -18,6 +17,7 @@ import (
 	"callboard/internal/certdates"
 	"callboard/internal/problem"
 	"callboard/internal/safefile"
+	"callboard/internal/sorting"
 	"callboard/player/iface"
 )
 
@@ -406,7 +406,7 @@ func (k *checks) gateway(address string) {
 }
 
 func (k *checks) zones() {
-	for _, name := range slices.Sorted(maps.Keys(k.c.Zones)) {
+	for _, name := range sorting.Keys(k.c.Zones) {
 		key, polygon := join("zones", name), k.c.Zones[name]
 		switch {
 		case name == "":

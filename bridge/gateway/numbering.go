@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"callboard/internal/sorting"
 	"callboard/player"
 	"callboard/player/client"
 )
@@ -59,7 +60,7 @@ func (r *robot) number(devices []client.Device) {
 		}
 		n.same = n.robots == 1 && len(r.remote.robots) == 1 && !r.shares(devices)
 	}
-	byIndex := slices.SortedStableFunc(slices.Values(devices), func(a, b client.Device) int {
+	byIndex := sorting.SortedStableFunc(slices.Values(devices), func(a, b client.Device) int {
 		return cmp.Compare(a.Index, b.Index)
 	})
 	for _, own := range []bool{true, false} {

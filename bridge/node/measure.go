@@ -2,13 +2,12 @@ package node
 
 import (
 	"context"
-	"maps"
-	"slices"
 	"time"
 
 	"callboard/bridge/node/internal/queue"
 	"callboard/bridge/overlay/api"
 	"callboard/internal/metric"
+	"callboard/internal/sorting"
 )
 
 // figure is one of the state machine's own counts.
@@ -97,7 +96,7 @@ func (n *Node) figures(to *metric.Scrape) {
 		family *metric.Family
 		counts map[string]uint64
 	}{{overlayLost, stats.LostBy()}, {overlayGaveWay, gaveWay}, {overlayRefused, refused}} {
-		for _, label := range slices.Sorted(maps.Keys(labelled.counts)) {
+		for _, label := range sorting.Keys(labelled.counts) {
 			to.Give(labelled.family, float64(labelled.counts[label]), label)
 		}
 	}

@@ -4,10 +4,10 @@ import (
 	"context"
 	"iter"
 	"reflect"
-	"slices"
 
 	"callboard/bridge/clientapi"
 	"callboard/bridge/robots"
+	"callboard/internal/sorting"
 	"callboard/subscribe/protocol"
 )
 
@@ -35,7 +35,7 @@ func (s *session) listLockstepRobots(ctx context.Context) error {
 			}
 		}
 	}
-	slices.Sort(s.patterns.robots)
+	sorting.Sort(s.patterns.robots)
 	return nil
 }
 

@@ -4,12 +4,11 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
-	"slices"
 
 	"callboard/bridge/recording/carmen"
 	"callboard/internal/charset"
 	"callboard/internal/problem"
+	"callboard/internal/sorting"
 	"callboard/player"
 	"callboard/player/iface"
 )
@@ -170,9 +169,9 @@ func (r *Reader) Notes() (notes []string) {
 	for tags, n := range s.counts {
 		notes = append(notes, fmt.Sprintf("%s: %d mapped to %s %s", tags[0], n, carmenRobot, s.byTag[tags[1]].Addr))
 	}
-	slices.Sort(notes)
+	sorting.Sort(notes)
 	skipped := s.in.Skipped()
-	for _, tag := range slices.Sorted(maps.Keys(skipped)) {
+	for _, tag := range sorting.Keys(skipped) {
 		notes = append(notes, fmt.Sprintf("%s: %d skipped", tag, skipped[tag]))
 	}
 	if n := s.in.Retimed; n > 0 {

@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"maps"
 	"math"
-	"slices"
 	"strings"
 	"time"
 
 	"callboard/internal/phrase"
+	"callboard/internal/sorting"
 )
 
 // LossCause is why a Lost record's messages are missing. Readers take a cause
@@ -85,7 +85,7 @@ func (l *Losses) Add(rec *Record) {
 
 // All returns the losses, by robot name.
 func (l *Losses) All() (all []Loss) {
-	for _, robot := range slices.SortedFunc(maps.Keys(l.byRobot), phrase.Compare) {
+	for _, robot := range sorting.SortedFunc(maps.Keys(l.byRobot), phrase.Compare) {
 		loss := l.byRobot[robot]
 		loss.NeverAnswered = loss.NeverAnswered && !l.answered[robot]
 		if loss != (Loss{Robot: robot, World: loss.World}) {

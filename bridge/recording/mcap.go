@@ -4,12 +4,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 	"time"
 
 	"callboard/internal/mcap"
 	"callboard/internal/problem"
+	"callboard/internal/sorting"
 	"callboard/player"
 	"callboard/player/iface"
 )
@@ -135,7 +135,7 @@ func (f *File) Objects() []string {
 			topics = append(topics, c.Topic)
 		}
 	}
-	slices.Sort(topics)
+	sorting.Sort(topics)
 	return topics
 }
 

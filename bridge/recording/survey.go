@@ -4,10 +4,10 @@ import (
 	"context"
 	"errors"
 	"io"
-	"slices"
 	"time"
 
 	"callboard/internal/problem"
+	"callboard/internal/sorting"
 	"callboard/player"
 	"callboard/player/iface"
 )
@@ -276,7 +276,7 @@ func (s *surveyor) end() *Survey {
 	for _, r := range s.robots {
 		s.out.Robots = append(s.out.Robots, *r)
 	}
-	slices.SortFunc(s.out.Robots, func(a, b Robot) int {
+	sorting.SortFunc(s.out.Robots, func(a, b Robot) int {
 		if a.Name < b.Name {
 			return -1
 		}

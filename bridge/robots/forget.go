@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"callboard/bridge/robots/shadow"
+	"callboard/internal/sorting"
 	"callboard/subscribe/protocol"
 )
 
@@ -109,5 +110,5 @@ func oneOf(names []string) func(string) bool {
 }
 
 func sortedSet(names []string) []string {
-	return slices.Compact(slices.Sorted(slices.Values(names)))
+	return slices.Compact(sorting.Sorted(slices.Values(names)))
 }

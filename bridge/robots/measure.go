@@ -1,10 +1,8 @@
 package robots
 
 import (
-	"maps"
-	"slices"
-
 	"callboard/internal/metric"
+	"callboard/internal/sorting"
 	"callboard/player/client"
 	"callboard/subscribe/protocol"
 )
@@ -79,7 +77,7 @@ func (r *Robots) figures(to *metric.Scrape) {
 	all := r.now()
 	for _, name := range all.names {
 		counts := all.byName[name].pilot.Counts()
-		for _, reason := range slices.Sorted(maps.Keys(counts.Stops)) {
+		for _, reason := range sorting.Keys(counts.Stops) {
 			count(robotStops, counts.Stops[reason], name, string(reason))
 		}
 		for _, rule := range sortedKeys(counts.Reductions) {

@@ -3,7 +3,6 @@ package robots
 import (
 	"context"
 	"errors"
-	"maps"
 	"math"
 	"slices"
 	"sync"
@@ -17,6 +16,7 @@ import (
 	"callboard/bridge/robots/shadow"
 	"callboard/internal/concurrent"
 	"callboard/internal/smallmap"
+	"callboard/internal/sorting"
 	"callboard/player"
 	"callboard/player/client"
 	"callboard/subscribe"
@@ -300,4 +300,4 @@ func (r *robot) describe(listed int) Robot {
 	return out
 }
 
-func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
+func sortedKeys[V any](m map[string]V) []string { return sorting.Keys(m) }

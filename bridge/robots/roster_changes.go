@@ -4,6 +4,8 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+
+	"callboard/internal/sorting"
 )
 
 // rosterChanges are the published robots that came or went since the roster was last copied.
@@ -96,7 +98,7 @@ func (r *Robots) now() *roster {
 				all.sessions, all.byName[name], all.names = append(all.sessions, one.session), one, append(all.names, name)
 			}
 		}
-		slices.Sort(all.names)
+		sorting.Sort(all.names)
 		r.roster.Store(all)
 	}
 	c.byName = nil

@@ -9,6 +9,7 @@ import (
 
 	"callboard/bridge/recording/query"
 	"callboard/bridge/robots/explain"
+	"callboard/internal/sorting"
 	"callboard/subscribe"
 	"callboard/subscribe/view"
 )
@@ -67,7 +68,7 @@ func (e *explanation) faultyComponents(sub *subscribe.Subscription) (faulty, inh
 			faulty = append(faulty, byTopic[d.Name]...)
 		}
 	}
-	slices.SortStableFunc(faulty, func(a, b view.LastingError) int { return int(b.Level) - int(a.Level) })
+	sorting.SortStableFunc(faulty, func(a, b view.LastingError) int { return int(b.Level) - int(a.Level) })
 	// Forget offers components by name, so a replacement with a fault hides which of the two is inherited.
 	unoffered := map[string]int{}
 	for _, c := range faulty {

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io/fs"
-	"maps"
 	"math"
 	"os"
 	"runtime/debug"
@@ -18,6 +17,7 @@ import (
 
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/store/migration"
+	"callboard/internal/sorting"
 	"callboard/subscribe/protocol"
 
 	"go.etcd.io/bbolt"
@@ -428,7 +428,7 @@ func (s *Store) loadGaps(l *loading, before uint64) {
 // missing. What the notifications that are left say of states is not all that
 // was said of them, so it does not count.
 func (s *Store) loadEnd(left map[api.Handle]*loading) error {
-	for _, h := range slices.Sorted(maps.Keys(left)) {
+	for _, h := range sorting.Keys(left) {
 		l := left[h]
 		s.loadGaps(l, math.MaxUint64)
 		if l.missing != 0 {

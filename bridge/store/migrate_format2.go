@@ -7,13 +7,12 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io/fs"
-	"maps"
-	"slices"
 	"time"
 
 	"go.etcd.io/bbolt"
 
 	"callboard/bridge/overlay/api"
+	"callboard/internal/sorting"
 )
 
 // Format 2 is that of release 590578f. Its values have no checksums, each notification
@@ -130,7 +129,7 @@ func (old *format2Store) readItems(tx *bbolt.Tx) error {
 	if err := cmp.Or(eachFormat2(tx, bucketReadings, reading), eachFormat2(tx, []byte("items"), item)); err != nil {
 		return err
 	}
-	for _, id := range slices.Sorted(maps.Keys(given)) {
+	for _, id := range sorting.Keys(given) {
 		old.Records = append(old.Records, given[id])
 	}
 	old.Records = append(old.Records, gaps...)
@@ -154,7 +153,7 @@ func (old *format2Store) readTails(s *Store, clean bool) error {
 		}
 		batches = append(batches, read...)
 	}
-	slices.SortFunc(batches, func(a, b batch) int { return cmp.Compare(a.number, b.number) })
+	sorting.SortFunc(batches, func(a, b batch) int { return cmp.Compare(a.number, b.number) })
 	for _, b := range batches {
 		switch last := old.At.Number; {
 		case b.number == last+1:

@@ -9,10 +9,10 @@ import (
 	"embed"
 	"errors"
 	"io/fs"
-	"slices"
 	"strings"
 
 	"callboard/clients/js"
+	"callboard/internal/sorting"
 )
 
 // Files holds the folder static.
@@ -53,6 +53,6 @@ func (b both) ReadDir(name string) ([]fs.DirEntry, error) {
 	if len(all) == 0 {
 		return nil, errors.Join(errs...)
 	}
-	slices.SortFunc(all, func(a, b fs.DirEntry) int { return strings.Compare(a.Name(), b.Name()) })
+	sorting.SortFunc(all, func(a, b fs.DirEntry) int { return strings.Compare(a.Name(), b.Name()) })
 	return all, nil
 }

@@ -2,8 +2,8 @@ package mcap
 
 import (
 	"encoding/binary"
-	"maps"
-	"slices"
+
+	"callboard/internal/sorting"
 )
 
 // appendRecord appends a record whose content body appends.
@@ -36,7 +36,7 @@ func appendCounted(b []byte, body func([]byte) []byte) []byte {
 // appendTexts appends a map, by its keys.
 func appendTexts(b []byte, m map[string]string) []byte {
 	return appendCounted(b, func(b []byte) []byte {
-		for _, k := range slices.Sorted(maps.Keys(m)) {
+		for _, k := range sorting.Keys(m) {
 			b = appendText(appendText(b, k), m[k])
 		}
 		return b
@@ -46,7 +46,7 @@ func appendTexts(b []byte, m map[string]string) []byte {
 // appendNumbers appends a map from channels to numbers, by its keys.
 func appendNumbers(b []byte, m map[uint16]uint64) []byte {
 	return appendCounted(b, func(b []byte) []byte {
-		for _, k := range slices.Sorted(maps.Keys(m)) {
+		for _, k := range sorting.Keys(m) {
 			b = appendU64(appendU16(b, k), m[k])
 		}
 		return b

@@ -8,10 +8,11 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
-	"slices"
 	"strconv"
 	"strings"
 	"sync"
+
+	"callboard/internal/sorting"
 
 	"github.com/VictoriaMetrics/metrics"
 )
@@ -110,7 +111,7 @@ func (s *Set) Counters(name, help, label string) *Counters {
 	s.Add(func(to *Scrape) {
 		c.mu.Lock()
 		defer c.mu.Unlock()
-		for _, value := range slices.Sorted(maps.Keys(c.by)) {
+		for _, value := range sorting.Keys(c.by) {
 			to.Give(f, float64(c.by[value].Get()), value)
 		}
 	}, f)
@@ -177,7 +178,7 @@ func (s *Set) text(sees func(label, value string) bool) []byte {
 		}
 	}
 	var all bytes.Buffer
-	for _, name := range slices.Sorted(maps.Keys(families)) {
+	for _, name := range sorting.Keys(families) {
 		f := families[name]
 		if lines := lines[f]; lines != nil {
 			fmt.Fprintf(&all, "# HELP %s %s\n# TYPE %s %s\n%s", name, f.help, name, f.kind, lines)

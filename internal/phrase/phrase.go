@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 	"unicode/utf8"
+
+	"callboard/internal/sorting"
 )
 
 // Plural returns a count with its noun, such as "1 robot" or "2 robots".
@@ -24,7 +26,7 @@ const maxListed = 8
 
 // List joins the distinct names in order, and abbreviates a long list. It modifies names.
 func List(names []string) string {
-	slices.Sort(names)
+	sorting.Sort(names)
 	names = slices.Compact(names)
 	if more := len(names) - maxListed; more > 0 {
 		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxListed], ", "), more)

@@ -1,10 +1,9 @@
 package iface
 
 import (
-	"maps"
 	"reflect"
-	"slices"
 
+	"callboard/internal/sorting"
 	"callboard/player"
 	"callboard/player/xdr"
 )
@@ -146,7 +145,7 @@ func HasData(i player.Interface) bool {
 // Messages returns all messages, ordered by interface, type and subtype.
 func Messages() []*Message {
 	all := make([]*Message, 0, len(messages))
-	for _, k := range slices.Sorted(maps.Keys(messages)) {
+	for _, k := range sorting.Keys(messages) {
 		all = append(all, messages[k])
 	}
 	return all

@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"callboard/internal/sorting"
 	"callboard/internal/wake"
 )
 
@@ -218,7 +219,7 @@ func (a *Atlas) reportChanges(before, next places) {
 	for address := range before {
 		hasChanged = hasChanged || before[address].world != next[address].world
 	}
-	for _, address := range slices.Sorted(maps.Keys(next)) {
+	for _, address := range sorting.Keys(next) {
 		if world := next[address].world; world != "" && world != before[address].world {
 			a.config.Logger.Info("the Player server belongs to another simulation, so its robots get a world of their own", "player", address, "world", world)
 			hasChanged = true

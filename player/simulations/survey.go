@@ -5,6 +5,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"callboard/internal/sorting"
 )
 
 const (
@@ -96,7 +98,7 @@ func groupsOf(all []*witness) (groups []group) {
 			}
 			rest = unrelated
 		}
-		slices.SortFunc(members, func(a, b *witness) int { return slices.Index(all, a) - slices.Index(all, b) })
+		sorting.SortFunc(members, func(a, b *witness) int { return slices.Index(all, a) - slices.Index(all, b) })
 		groups = append(groups, members)
 	}
 	return groups

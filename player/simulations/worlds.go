@@ -6,6 +6,8 @@ import (
 	"math"
 	"slices"
 	"strings"
+
+	"callboard/internal/sorting"
 )
 
 // place is the world of a simulated server.
@@ -43,7 +45,7 @@ func (p places) worldsOf(g group) map[string]bool {
 // after returns the places that follow from a survey. Servers that it has not reached keep theirs.
 func (p places) after(groups []group) places {
 	groups = slices.Clone(groups)
-	slices.SortStableFunc(groups, func(a, b group) int {
+	sorting.SortStableFunc(groups, func(a, b group) int {
 		first, _ := p.senior(a)
 		second, _ := p.senior(b)
 		return cmp.Compare(first.rank, second.rank)

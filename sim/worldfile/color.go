@@ -3,14 +3,13 @@ package worldfile
 import (
 	_ "embed"
 	"image/color"
-	"maps"
 	"math"
 	"math/rand/v2"
-	"slices"
 	"strconv"
 	"strings"
 
 	"callboard/internal/problem"
+	"callboard/internal/sorting"
 )
 
 // colorTable is the X11 colour list: red, green, blue and name in each line.
@@ -78,6 +77,6 @@ func (in *interpreter) namedColor(p *Property, name string) (color.NRGBA, bool) 
 	if in.told["colour "+name] {
 		return red, false
 	}
-	in.once("colour "+name, p.Pos, "colour %q is unknown; expected a name of the X11 list; using red%s", problem.Short(name), didYouMean(name, slices.Sorted(maps.Keys(in.colorNames()))))
+	in.once("colour "+name, p.Pos, "colour %q is unknown; expected a name of the X11 list; using red%s", problem.Short(name), didYouMean(name, sorting.Keys(in.colorNames())))
 	return red, false
 }

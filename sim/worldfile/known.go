@@ -2,11 +2,10 @@ package worldfile
 
 import (
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 
 	"callboard/internal/problem"
+	"callboard/internal/sorting"
 )
 
 // words makes a table of names.
@@ -58,7 +57,7 @@ func (in *interpreter) unread(e *Entity, known map[string]bool) {
 		case indexed && (base == "spose" || base == "ssize" || base == "sview" || base == "polygon" || base == "point" || base == "line" || base == "bpose" || base == "blength"):
 			in.once("old "+base, p.Pos, "%q has no effect here", problem.Short(p.Name))
 		default:
-			in.once("unknown "+p.Name, p.Pos, "%q is not a property of %s and has no effect%s", problem.Short(p.Name), in.ownerOf(e), didYouMean(p.Name, slices.Sorted(maps.Keys(known))))
+			in.once("unknown "+p.Name, p.Pos, "%q is not a property of %s and has no effect%s", problem.Short(p.Name), in.ownerOf(e), didYouMean(p.Name, sorting.Keys(known)))
 		}
 	}
 }

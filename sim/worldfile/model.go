@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"image/color"
 	"math"
-	"slices"
 	"strings"
 	"time"
 
 	"callboard/internal/problem"
+	"callboard/internal/sorting"
 )
 
 // modelType is what a built-in type of model begins with.
@@ -160,7 +160,7 @@ func typeNames() []string {
 			names = append(names, name)
 		}
 	}
-	slices.Sort(names)
+	sorting.Sort(names)
 	return names
 }
 

@@ -2,11 +2,10 @@ package condition
 
 import (
 	"fmt"
-	"maps"
 	"reflect"
-	"slices"
 	"strconv"
 
+	"callboard/internal/sorting"
 	"callboard/subscribe/view"
 )
 
@@ -57,7 +56,7 @@ func appendMap(dst []byte, m reflect.Value) []byte {
 		members[fmt.Sprint(key)] = value.Interface()
 	}
 	dst = append(dst, '{')
-	for i, key := range slices.Sorted(maps.Keys(members)) {
+	for i, key := range sorting.Keys(members) {
 		if i > 0 {
 			dst = append(dst, ',')
 		}

@@ -4,6 +4,8 @@ import (
 	"math"
 	"slices"
 	"strings"
+
+	"callboard/internal/sorting"
 )
 
 // Requirement is something without which a condition is never true, of a value
@@ -27,7 +29,7 @@ func (p *Program) Requires() []Requirement {
 			continue
 		}
 		if texts := p.texts(v); texts != nil && !p.possible(p.start, v, "", false) {
-			slices.Sort(texts)
+			sorting.Sort(texts)
 			texts = slices.DeleteFunc(texts, func(t string) bool { return !p.possible(p.start, v, t, true) })
 			out = append(out, Requirement{Name: variables[v].Name, Texts: texts})
 		}

@@ -1,11 +1,11 @@
 package condition
 
 import (
-	"maps"
 	"math"
 	"slices"
 
 	"callboard/internal/rosdef"
+	"callboard/internal/sorting"
 
 	"github.com/expr-lang/expr/ast"
 )
@@ -119,7 +119,7 @@ type plainMessage map[string]any
 func (m plainMessage) field(name string) (any, error) {
 	value, exists := m[name]
 	if !exists {
-		return nil, failuref("the message has no %s%s", quoted(name), listedHint(name, slices.Sorted(maps.Keys(m))))
+		return nil, failuref("the message has no %s%s", quoted(name), listedHint(name, sorting.Keys(m)))
 	}
 	return value, nil
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"callboard/internal/rosdef"
+	"callboard/internal/sorting"
 	"callboard/player"
 	"callboard/subscribe/view"
 )
@@ -35,7 +36,7 @@ func TopicVocabulary(topics []*player.Topic) []TopicWords {
 		}
 		all = append(all, words)
 	}
-	slices.SortFunc(all, func(a, b TopicWords) int { return cmp.Compare(a.Name, b.Name) })
+	sorting.SortFunc(all, func(a, b TopicWords) int { return cmp.Compare(a.Name, b.Name) })
 	return all
 }
 

@@ -3,10 +3,10 @@ package condition
 import (
 	"fmt"
 	"maps"
-	"slices"
 	"sync/atomic"
 
 	"callboard/internal/concurrent"
+	"callboard/internal/sorting"
 	"callboard/subscribe/view"
 )
 
@@ -28,7 +28,7 @@ func (z *namedZone) holds(p *view.Position) bool { return z.polygon.Load().holds
 // SetZones replaces the zones, also in programs that are already compiled. After an
 // error nothing has changed. Calls must not overlap with each other.
 func (c *Compiler) SetZones(zones map[string][][2]float64) error {
-	next := &zoneTable{byName: map[string]*namedZone{}, names: slices.Sorted(maps.Keys(zones))}
+	next := &zoneTable{byName: map[string]*namedZone{}, names: sorting.Keys(zones)}
 	polygons := map[string]*zone{}
 	for _, name := range next.names {
 		z, err := newZone(zones[name])

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"callboard/internal/sorting"
 	"callboard/subscribe/input"
 )
 
@@ -102,7 +103,7 @@ func (f *Frame) withoutLate() *Frame {
 			next.Unplaced = append(next.Unplaced, p.Robot)
 		}
 	}
-	slices.Sort(next.Unplaced)
+	sorting.Sort(next.Unplaced)
 	next.Fleet = f.Fleet
 	if hasLateValues {
 		next.Fleet = &Fleet{Members: slices.Clone(f.Fleet.Members), Unheard: f.Fleet.Unheard}

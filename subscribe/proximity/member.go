@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"callboard/internal/sorting"
 )
 
 // allowance is how long a robot that is new to the ticks may take for its first pose. A known
@@ -57,7 +59,7 @@ func (s *Stage) remove(m *member) {
 
 func (s *Stage) sortedMembers() []*member {
 	if s.sorted == nil {
-		for _, name := range slices.Sorted(maps.Keys(s.members)) {
+		for _, name := range sorting.Keys(s.members) {
 			s.sorted = append(s.sorted, s.members[name])
 		}
 	}

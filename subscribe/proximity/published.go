@@ -2,7 +2,8 @@ package proximity
 
 import (
 	"maps"
-	"slices"
+
+	"callboard/internal/sorting"
 )
 
 // Published is an immutable set of the robots that are declared as published. They are members
@@ -31,7 +32,7 @@ func (p *Published) Names() []string {
 	if p == nil {
 		return nil
 	}
-	return slices.Sorted(maps.Keys(p.hasPosition))
+	return sorting.Keys(p.hasPosition)
 }
 
 // SetPublished replaces Config.Published. It returns the robots that have entered or left the set.

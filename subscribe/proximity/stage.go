@@ -4,6 +4,8 @@ import (
 	"math"
 	"slices"
 	"time"
+
+	"callboard/internal/sorting"
 )
 
 // Stage turns the reports of one world's robots into frames. It is not safe for
@@ -380,6 +382,6 @@ func (s *Stage) Stats() Stats {
 			stats.Adrift = append(stats.Adrift, name)
 		}
 	}
-	slices.Sort(stats.Adrift)
+	sorting.Sort(stats.Adrift)
 	return stats
 }

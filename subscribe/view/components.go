@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"callboard/internal/rosdef"
+	"callboard/internal/sorting"
 	"callboard/player"
 	"callboard/subscribe/input"
 )
@@ -244,6 +245,6 @@ func (r *Robot) forgetComponents(isChosen func(name string) bool) (names []strin
 	for topic, former := range r.formerComponents {
 		r.formerComponents[topic] = forget(former)
 	}
-	slices.Sort(names)
+	sorting.Sort(names)
 	return names
 }

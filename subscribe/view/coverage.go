@@ -3,6 +3,8 @@ package view
 import (
 	"math"
 	"slices"
+
+	"callboard/internal/sorting"
 )
 
 // scanKinds are the kinds that sector terms read.
@@ -80,7 +82,7 @@ func ringField(bearings []float64) sector {
 	if len(bearings) == 0 {
 		return sector{}
 	}
-	sorted := slices.Sorted(slices.Values(bearings))
+	sorted := sorting.Sorted(slices.Values(bearings))
 	first := sorted[0]
 	widestGap := first + turn - sorted[len(sorted)-1]
 	for i := 1; i < len(sorted); i++ {

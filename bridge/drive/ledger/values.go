@@ -3,12 +3,11 @@ package ledger
 import (
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 	"strconv"
 
 	"callboard/bridge/drive/holds"
 	"callboard/bridge/overlay/api"
+	"callboard/internal/sorting"
 )
 
 // Stop is a stop that is owed to a device.
@@ -76,7 +75,7 @@ func Unread(stored api.Spaces) error {
 	_, ofStops := OwedStops(stored[api.SpaceStops])
 	_, ofHolds := api.DecodeValues[StoredHold](stored[api.SpaceHolds])
 	unread := errors.Join(ofStops, ofHolds)
-	for _, key := range slices.Sorted(maps.Keys(stored[api.SpaceUnread])) {
+	for _, key := range sorting.Keys(stored[api.SpaceUnread]) {
 		unread = errors.Join(unread, fmt.Errorf("key %q of an earlier release", key))
 	}
 	return unread

@@ -4,11 +4,11 @@ import (
 	"context"
 	"crypto/rand"
 	"fmt"
-	"maps"
 	"slices"
 	"sync"
 	"time"
 
+	"callboard/internal/sorting"
 	"callboard/subscribe/protocol"
 )
 
@@ -50,7 +50,7 @@ func Run(ctx context.Context, plan Plan, deadline time.Time, ask Ask) (results [
 		}
 		r.askAll(ctx, claimed, begin)
 	}
-	for _, broker := range slices.Sorted(maps.Keys(plan.Robots)) { // in turn, or each would step a paused world
+	for _, broker := range sorting.Keys(plan.Robots) { // in turn, or each would step a paused world
 		var report Report
 		if slices.Contains(claimed, broker) {
 			report, _ = r.askOne(ctx, broker, Step{Phase: Finish})
@@ -68,7 +68,7 @@ func Run(ctx context.Context, plan Plan, deadline time.Time, ask Ask) (results [
 func (r *run) claim(ctx context.Context) (claimed []string, next uint32, err error) {
 	var latest uint32
 	stopped := 0
-	for _, broker := range slices.Sorted(maps.Keys(r.Robots)) {
+	for _, broker := range sorting.Keys(r.Robots) {
 		report, err := r.askOne(ctx, broker, Step{Phase: Claim, Robots: r.Robots[broker]})
 		if err != nil {
 			return claimed, 0, err
@@ -117,7 +117,7 @@ func (r *run) askOne(ctx context.Context, broker string, step Step) (Report, err
 }
 
 func (r *run) anyFailure() error {
-	for _, broker := range slices.Sorted(maps.Keys(r.failures)) {
+	for _, broker := range sorting.Keys(r.failures) {
 		return r.failures[broker]
 	}
 	return nil

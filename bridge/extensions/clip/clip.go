@@ -5,13 +5,13 @@ import (
 	"encoding/binary"
 	"fmt"
 	"io"
-	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"callboard/bridge/config"
 	"callboard/bridge/recording"
+	"callboard/internal/sorting"
 	"callboard/player"
 	"callboard/player/iface"
 )
@@ -62,7 +62,7 @@ func (c *Clip) Encode(to io.Writer, files *recording.World) (err error) {
 		return err
 	}
 	w.writeAll()
-	if names := slices.Sorted(maps.Keys(w.others.unplaced)); len(names) > 0 {
+	if names := sorting.Keys(w.others.unplaced); len(names) > 0 {
 		const most = 10
 		if len(names) > most {
 			names = append(names[:most], fmt.Sprintf("and %d more", len(names)-most))
@@ -138,7 +138,7 @@ func (w *encoder) begin(fresh map[uint16]bool) {
 			old = append(old, e)
 		}
 	}
-	slices.SortStableFunc(old, func(a, b entry) int { return cmp.Compare(a.time, b.time) })
+	sorting.SortStableFunc(old, func(a, b entry) int { return cmp.Compare(a.time, b.time) })
 	first := t.next
 	if len(old) > 0 {
 		first = old[0]

@@ -1,7 +1,6 @@
 package clip
 
 import (
-	"maps"
 	"math"
 	"slices"
 	"sync/atomic"
@@ -9,6 +8,7 @@ import (
 
 	"callboard/bridge/config"
 	"callboard/bridge/recording"
+	"callboard/internal/sorting"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/subscribe/proximity"
@@ -97,7 +97,7 @@ func (o *others) write(t tick, put func(recording.Record)) {
 			Payload: &iface.Position2DData{Pos: iface.Pose2D{Px: at.X, Py: at.Y, Pa: at.Yaw}, Vel: iface.Pose2D{Px: unknown, Py: unknown, Pa: unknown}},
 		})
 	}
-	for _, name := range slices.Sorted(maps.Keys(o.up)) {
+	for _, name := range sorting.Keys(o.up) {
 		if seen[name] == nil {
 			put(recording.Record{Kind: recording.Down, Robot: name})
 		}

@@ -5,12 +5,12 @@ package frame
 
 import (
 	"fmt"
-	"maps"
 	"reflect"
 	"slices"
 
 	"callboard/bridge/overlay/api"
 	"callboard/internal/cborhead"
+	"callboard/internal/sorting"
 )
 
 // Encoder is the sending end. It belongs to one goroutine.
@@ -178,7 +178,7 @@ func (e *Encoder) textMap(m map[string]string) {
 		return
 	}
 	e.b = cborhead.AppendHead(e.b, cborhead.Array, uint64(2*len(m)))
-	for _, name := range slices.Sorted(maps.Keys(m)) {
+	for _, name := range sorting.Keys(m) {
 		e.b = cborhead.AppendText(e.b, name)
 		e.b = cborhead.AppendText(e.b, m[name])
 	}

@@ -9,6 +9,7 @@ import (
 
 	"callboard/bridge/overlay/api"
 	"callboard/internal/cborhead"
+	"callboard/internal/sorting"
 )
 
 // maxField bounds field numbers, since each unused number below the highest costs a byte.
@@ -28,7 +29,7 @@ type field struct {
 // structure returns the plan of a struct: an array with field number n at position n, counted from 1.
 func (p *plans) structure(t reflect.Type) *plan {
 	fields, name := p.fields(t, nil), t.Name()
-	slices.SortStableFunc(fields, func(a, b field) int { return a.number - b.number })
+	sorting.SortStableFunc(fields, func(a, b field) int { return a.number - b.number })
 	var slots []*field // nil for an unused number
 	for i, f := range fields {
 		if f.number == len(slots) {

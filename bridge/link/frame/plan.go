@@ -2,14 +2,13 @@ package frame
 
 import (
 	"fmt"
-	"maps"
 	"math"
 	"reflect"
-	"slices"
 	"strconv"
 
 	"callboard/bridge/overlay/api"
 	"callboard/internal/cborhead"
+	"callboard/internal/sorting"
 )
 
 // plan encodes and decodes the values of one type. Plans are built once, by reflection.
@@ -216,7 +215,7 @@ func (p *plans) textMap(t reflect.Type) *plan {
 func (p *plans) union(name string, types Types) *plan {
 	var parts []field
 	numbers := map[reflect.Type]uint64{}
-	sorted := slices.Sorted(maps.Keys(types))
+	sorted := sorting.Keys(types)
 	size := sorted[len(sorted)-1] + 1
 	inner, known := make([]*plan, size), make([]reflect.Type, size)
 	for _, n := range sorted {

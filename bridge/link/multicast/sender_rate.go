@@ -1,6 +1,10 @@
 package multicast
 
-import "slices"
+import (
+	"slices"
+
+	"callboard/internal/sorting"
+)
 
 // passTick looks at what is looked at now and then: who is silent, who loses too
 // much, the rate, and who may join again.
@@ -39,7 +43,7 @@ func (s *Sender) judgeLosses() {
 			lacks[i] += n
 		}
 	}
-	sorted := slices.Sorted(slices.Values(lacks))
+	sorted := sorting.Sorted(slices.Values(lacks))
 	for i, p := range slices.Clone(s.members) {
 		n := lacks[i]
 		loss, median := float64(n)/datagrams, sorted[len(sorted)/2]

@@ -2,10 +2,9 @@ package query
 
 import (
 	"fmt"
-	"maps"
-	"slices"
 
 	"callboard/bridge/robots/judge"
+	"callboard/internal/sorting"
 )
 
 // GuessWarnings describes, after a run, the undeclared published devices that counted as silent
@@ -19,7 +18,7 @@ func (q *Query) GuessWarnings(robots []*Robot) (all []string) {
 			continue
 		}
 		keys := judge.ExpiredGuesses(r.Monitor())
-		for _, device := range slices.Sorted(maps.Keys(keys)) {
+		for _, device := range sorting.Keys(keys) {
 			if !isReported[device] {
 				isReported[device] = true
 				all = append(all, fmt.Sprintf(format, device, r.name, keys[device]))

@@ -2,12 +2,12 @@ package query
 
 import (
 	"fmt"
-	"maps"
 	"math"
 	"slices"
 
 	"callboard/bridge/robots/core"
 	"callboard/bridge/robots/judge"
+	"callboard/internal/sorting"
 	"callboard/player"
 	"callboard/subscribe"
 )
@@ -149,7 +149,7 @@ func (run *Run) Warnings() (all []string) {
 		all = append(all, `clock = "arrival" needs arrival times, which a Player log does not have: its timestamps were used`)
 	}
 	stats := run.offline.Stats()
-	for _, world := range slices.Sorted(maps.Keys(stats)) {
+	for _, world := range sorting.Keys(stats) {
 		s := stats[world]
 		if s.Late > 0 {
 			all = append(all, fmt.Sprintf("late poses, recorded after their tick had closed: %d, the last from %q", s.Late, s.LastLate))

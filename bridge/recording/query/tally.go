@@ -1,8 +1,7 @@
 package query
 
 import (
-	"slices"
-
+	"callboard/internal/sorting"
 	"callboard/subscribe"
 )
 
@@ -87,7 +86,7 @@ func (c *Count) Add(o Count) {
 
 // Sort puts tallies in the order of the robots' names.
 func Sort(all []Tally) {
-	slices.SortFunc(all, func(a, b Tally) int {
+	sorting.SortFunc(all, func(a, b Tally) int {
 		if a.Robot < b.Robot {
 			return -1
 		}

@@ -3,6 +3,7 @@ package query
 import (
 	"slices"
 
+	"callboard/internal/sorting"
 	"callboard/player"
 )
 
@@ -13,7 +14,7 @@ func (q *Query) Topics() []string {
 	for _, sub := range q.all {
 		all = append(all, sub.Topics()...)
 	}
-	slices.Sort(all)
+	sorting.Sort(all)
 	return slices.Compact(all)
 }
 

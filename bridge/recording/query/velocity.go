@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"callboard/bridge/robots/judge"
+	"callboard/internal/sorting"
 	"callboard/player"
 	"callboard/subscribe"
 	"callboard/subscribe/view"
@@ -55,7 +56,7 @@ func (q *Query) findVelocityUses() {
 		return
 	}
 	for _, s := range q.config.Subscriptions {
-		texts := append(slices.Sorted(maps.Values(s.Select)), s.Condition)
+		texts := append(sorting.Sorted(maps.Values(s.Select)), s.Condition)
 		q.addVelocityUses(velocityUse{robots: s.Robots, devices: s.Devices, rule: noRule}, texts...)
 	}
 	for i, rule := range q.config.Rules {

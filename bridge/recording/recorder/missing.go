@@ -1,10 +1,8 @@
 package recorder
 
 import (
-	"maps"
-	"slices"
-
 	"callboard/bridge/recording"
+	"callboard/internal/sorting"
 )
 
 // Losses returns what the recording lacks so far.
@@ -20,7 +18,7 @@ func (r *Recorder) markUnanswered() error {
 		if o.simulationOnly || o.hasAnswered.Load() {
 			continue
 		}
-		robots := slices.Sorted(maps.Keys(o.server.Robots))
+		robots := sorting.Keys(o.server.Robots)
 		if o.server.Robots == nil {
 			robots = []string{o.server.Robot}
 		}

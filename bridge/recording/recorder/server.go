@@ -3,7 +3,6 @@ package recorder
 import (
 	"context"
 	"fmt"
-	"maps"
 	"net"
 	"path"
 	"slices"
@@ -14,6 +13,7 @@ import (
 	"callboard/bridge/recording"
 	"callboard/bridge/robots/annotate"
 	"callboard/bridge/robots/redial"
+	"callboard/internal/sorting"
 	"callboard/player"
 	"callboard/player/client"
 	"callboard/player/iface"
@@ -78,7 +78,7 @@ func (o *source) owner(a player.Addr) string {
 	if o.server.Robots == nil {
 		return o.server.Robot
 	}
-	for _, name := range slices.Sorted(maps.Keys(o.server.Robots)) {
+	for _, name := range sorting.Keys(o.server.Robots) {
 		if matches(o.server.Robots[name], a) {
 			return name
 		}

@@ -3,9 +3,9 @@ package recorder
 import (
 	"cmp"
 	"maps"
-	"slices"
 
 	"callboard/bridge/recording"
+	"callboard/internal/sorting"
 	"callboard/player"
 	"callboard/player/simulations"
 )
@@ -38,7 +38,7 @@ func (o *source) followWorld() {
 	}
 	o.world = world
 	byRobot := map[string][]*player.Device{}
-	for _, at := range slices.SortedFunc(maps.Keys(o.devices), compareAddrs) {
+	for _, at := range sorting.SortedFunc(maps.Keys(o.devices), compareAddrs) {
 		moved := *o.devices[at]
 		moved.World = world
 		o.devices[at] = &moved

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"callboard/internal/phrase"
+	"callboard/internal/sorting"
 )
 
 // numberPorts settles the numbers and the order of the ports, within each source.
@@ -23,10 +24,10 @@ func (r *Replay) numberPorts() {
 // sortPorts orders ports by their robots' names, with r2 before r10. Consecutive dialed ports keep
 // their own order instead, so that moving them to another first port swaps no robots.
 func sortPorts(ports []*Port) {
-	slices.SortStableFunc(ports, func(a, b *Port) int { return cmp.Compare(a.Recorded, b.Recorded) })
+	sorting.SortStableFunc(ports, func(a, b *Port) int { return cmp.Compare(a.Recorded, b.Recorded) })
 	for i, p := range ports {
 		if !p.wasDialed || p.Recorded != ports[0].Recorded+uint32(i) {
-			slices.SortStableFunc(ports, func(a, b *Port) int { return phrase.Compare(a.Robots[0], b.Robots[0]) })
+			sorting.SortStableFunc(ports, func(a, b *Port) int { return phrase.Compare(a.Robots[0], b.Robots[0]) })
 			return
 		}
 	}

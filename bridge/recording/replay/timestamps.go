@@ -5,6 +5,8 @@ import (
 	"errors"
 	"math"
 	"slices"
+
+	"callboard/internal/sorting"
 )
 
 // stretches returns the timestamps of each clock of the source.
@@ -43,7 +45,7 @@ func (r *Replay) stretchesWith(timestamp float64) []*stretch {
 		}
 		return timestamp - s.offset
 	}
-	slices.SortStableFunc(found, func(a, b *stretch) int { return cmp.Compare(rank(a), rank(b)) })
+	sorting.SortStableFunc(found, func(a, b *stretch) int { return cmp.Compare(rank(a), rank(b)) })
 	return found
 }
 

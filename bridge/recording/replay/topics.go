@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"callboard/bridge/recording"
+	"callboard/internal/sorting"
 	"callboard/player"
 )
 
@@ -171,7 +172,7 @@ func (f *feed) addSkipped(b *batch) {
 		return
 	}
 	byTime := func(x, y skipped) int { return cmp.Compare(x.record.Header.Timestamp, y.record.Header.Timestamp) }
-	for _, m := range slices.SortedFunc(maps.Values(f.skipped), byTime) {
+	for _, m := range sorting.SortedFunc(maps.Values(f.skipped), byTime) {
 		f.encode(b, m.source, &m.record, m.line, m.number)
 	}
 	clear(f.skipped)

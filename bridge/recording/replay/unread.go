@@ -2,8 +2,9 @@ package replay
 
 import (
 	"log/slog"
-	"maps"
 	"slices"
+
+	"callboard/internal/sorting"
 )
 
 // unreadRobots returns the sorted names of the robots that no client has read.
@@ -20,7 +21,7 @@ func (r *Replay) unreadRobots() []string {
 			delete(unread, d.name)
 		}
 	}
-	return slices.Sorted(maps.Keys(unread))
+	return sorting.Keys(unread)
 }
 
 // reportUnread warns about the robots that nobody has read, unless the last warning named the same.

@@ -1,12 +1,12 @@
 package search
 
 import (
-	"maps"
 	"slices"
 	"strings"
 
 	"callboard/bridge/recording"
 	"callboard/bridge/robots/judge"
+	"callboard/internal/sorting"
 	"callboard/subscribe"
 )
 
@@ -41,7 +41,7 @@ func (s *Search) noteLoss(trial int, name string, rec *recording.Record) {
 }
 
 func (s *Search) allLosses() (all []recording.Loss) {
-	for _, trial := range slices.Sorted(maps.Keys(s.losses)) {
+	for _, trial := range sorting.Keys(s.losses) {
 		for _, loss := range s.losses[trial].All() {
 			loss.Robot = s.losses[trial].nameOf(loss)
 			all = append(all, loss)

@@ -19,6 +19,7 @@ import (
 	"callboard/bridge/recording/query"
 	"callboard/bridge/robots/judge"
 	"callboard/internal/problem"
+	"callboard/internal/sorting"
 	"callboard/player"
 	"callboard/subscribe"
 	"callboard/subscribe/condition"
@@ -220,7 +221,7 @@ func (s *Search) finish() *Result {
 	}
 	s.result.Verdict = s.config.Query.Verdict(robots, s.config.Query.End(s.result.Last))
 	query.Sort(s.result.Robots)
-	slices.SortFunc(s.failures, func(a, b subscribe.Failure) int { return cmp.Compare(a.ID, b.ID) })
+	sorting.SortFunc(s.failures, func(a, b subscribe.Failure) int { return cmp.Compare(a.ID, b.ID) })
 	s.result.Failures = s.failures
 	s.result.Losses = s.allLosses()
 	s.result.Caveats = append(s.run.Warnings(), s.config.Query.ResetWarnings(robots)...)

@@ -5,13 +5,13 @@ import (
 	"context"
 	"errors"
 	"math"
-	"slices"
 
 	"golang.org/x/sync/errgroup"
 
 	"callboard/bridge/recording"
 	"callboard/bridge/recording/query"
 	"callboard/internal/problem"
+	"callboard/internal/sorting"
 	"callboard/player"
 )
 
@@ -227,7 +227,7 @@ func simultaneous(files []*file) bool {
 			begins = append(begins, f.arrives)
 		}
 	}
-	slices.Sort(begins)
+	sorting.Sort(begins)
 	for i := 1; i < len(begins); i++ {
 		if begins[i]-begins[i-1] <= together {
 			return true

@@ -1,10 +1,10 @@
 package blind
 
 import (
-	"maps"
 	"reflect"
 	"slices"
 
+	"callboard/internal/sorting"
 	"callboard/subscribe"
 	"callboard/subscribe/view"
 )
@@ -27,7 +27,7 @@ type target struct{ world, pattern string }
 // next returns the following fleet, and the names of the robots that differ in it.
 func (f *fleet) next(robots map[string]*Robot) (next *fleet, changed []string) {
 	next = &fleet{
-		robots: robots, before: map[string]*Robot{}, names: slices.Sorted(maps.Keys(robots)),
+		robots: robots, before: map[string]*Robot{}, names: sorting.Keys(robots),
 		failures: map[uint64]bool{}, skipped: map[ClientID]bool{}, targets: map[target][]string{},
 		resetting: map[string]bool{},
 	}

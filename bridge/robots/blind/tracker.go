@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"callboard/internal/smallmap"
+	"callboard/internal/sorting"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 )
@@ -176,7 +177,7 @@ func (t *Tracker) join(m *member) {
 		c = known
 	} else {
 		if names, ok := m.sub.Candidates(); ok {
-			c.candidates = slices.Compact(append([]string{}, slices.Sorted(slices.Values(names))...))
+			c.candidates = slices.Compact(append([]string{}, sorting.Sorted(slices.Values(names))...))
 		}
 		t.classes[c.key], t.stale = c, append(t.stale, c)
 	}
@@ -209,7 +210,7 @@ func (t *Tracker) enqueue(m *member) {
 }
 
 // Due lists the connections that may have something to Report.
-func (t *Tracker) Due() []uint64 { return slices.Sorted(maps.Keys(t.due)) }
+func (t *Tracker) Due() []uint64 { return sorting.Keys(t.due) }
 
 // Report returns a connection's next messages, which count as sent. incomplete says that some
 // robots may not be known yet.

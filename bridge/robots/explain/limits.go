@@ -9,6 +9,7 @@ import (
 
 	"callboard/bridge/drive/motion"
 	"callboard/bridge/robots/why"
+	"callboard/internal/sorting"
 )
 
 // limitReason describes a limit in force. verb is "limits", or another form of it.
@@ -65,7 +66,7 @@ func (f *Facts) reductionReasons() []why.Reason {
 	}
 	allowedBy := func(l motion.Limit) motion.Twist { return motion.Within(account.Asked, []motion.Limit{l}) }
 	binding := slices.DeleteFunc(slices.Clone(account.Limits), func(l motion.Limit) bool { return allowedBy(l) == account.Asked })
-	slices.SortStableFunc(binding, func(a, b motion.Limit) int {
+	sorting.SortStableFunc(binding, func(a, b motion.Limit) int {
 		return cmp.Compare(rateOf(velocityOf(allowedBy(a))), rateOf(velocityOf(allowedBy(b))))
 	})
 	reasons := f.limitReasons(binding)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"callboard/internal/sorting"
 	"callboard/subscribe"
 )
 
@@ -223,7 +224,7 @@ func (p *Policy) skip(key subscribe.Key, now time.Duration) Skip {
 		skip.Length = min(2*(last.until-last.from), longestSkip)
 	}
 	p.penalties[key] = &penalty{from: now, until: now + skip.Length, isQuickRetry: skip.Again && skip.Length < longestSkip}
-	p.skipped = slices.Sorted(slices.Values(append(slices.Clone(p.skipped), key)))
+	p.skipped = sorting.Sorted(slices.Values(append(slices.Clone(p.skipped), key)))
 	return skip
 }
 

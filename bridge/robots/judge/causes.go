@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"fmt"
 	"math"
-	"slices"
 	"strconv"
 	"strings"
 
+	"callboard/internal/sorting"
 	"callboard/subscribe/condition"
 )
 
@@ -43,7 +43,7 @@ func (c Coverage) Causes() (lines []string) {
 		}
 		g.robots, g.seconds = append(g.robots, b.Robot), max(g.seconds, b.Seconds)
 	}
-	slices.SortStableFunc(groups, func(a, b *group) int { return cmp.Compare(b.seconds, a.seconds) })
+	sorting.SortStableFunc(groups, func(a, b *group) int { return cmp.Compare(b.seconds, a.seconds) })
 	for _, g := range groups {
 		const named = 3
 		robots, most := strings.Join(g.robots[:min(len(g.robots), named)], ", "), ""

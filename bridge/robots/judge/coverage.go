@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"maps"
 	"math"
-	"slices"
 
+	"callboard/internal/sorting"
 	"callboard/subscribe/condition"
 )
 
@@ -111,7 +111,7 @@ func (c *Criteria) coverage(i int, robots []*Robot, lengths lengths) Coverage {
 		own := r.blindness(i, lengths)
 		blind, total := own.blind, own.total
 		left := total
-		for _, l := range slices.SortedFunc(maps.Keys(blind), func(a, b condition.Lack) int {
+		for _, l := range sorting.SortedFunc(maps.Keys(blind), func(a, b condition.Lack) int {
 			return cmp.Or(cmp.Compare(blind[b], blind[a]), cmp.Compare(a.String(), b.String()))
 		}) {
 			left -= blind[l]

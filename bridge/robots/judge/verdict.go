@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"callboard/internal/sorting"
 	"callboard/subscribe/condition"
 )
 
@@ -59,7 +60,7 @@ func (c *Criteria) Verdict(robots []*Robot, end float64) Verdict {
 }
 
 func (c *Criteria) verdict(robots []*Robot, lengths lengths, end float64) Verdict {
-	robots = slices.SortedFunc(slices.Values(robots), func(a, b *Robot) int { return cmp.Compare(a.name, b.name) })
+	robots = sorting.SortedFunc(slices.Values(robots), func(a, b *Robot) int { return cmp.Compare(a.name, b.name) })
 	var v Verdict
 	for i := range c.rules {
 		v.Rules = append(v.Rules, c.result(i, robots, lengths, end))
@@ -128,7 +129,7 @@ func (c *Criteria) result(i int, robots []*Robot, lengths lengths, end float64) 
 		r.Outcome, r.Failures, r.Reason = Error, nil, "it was never tested: "+r.Coverage.Summary()
 	case len(r.Failures) > 0:
 		r.Outcome = Fail
-		slices.SortStableFunc(r.Failures, func(a, b Failure) int { return cmp.Compare(a.Time, b.Time) })
+		sorting.SortStableFunc(r.Failures, func(a, b Failure) int { return cmp.Compare(a.Time, b.Time) })
 	}
 	r.RequireCoverage(c.minCoverage)
 	return r

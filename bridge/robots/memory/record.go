@@ -5,11 +5,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots/members"
+	"callboard/internal/sorting"
 	"callboard/subscribe/view"
 )
 
@@ -59,7 +59,7 @@ func RobotOf(key string) string {
 // Decode returns the entries of the records in stored values. The error names the values that it cannot read.
 func Decode(values api.Values) (entries []*Entry, unread error) {
 	byRobot := map[members.Local]*Entry{}
-	for _, key := range slices.Sorted(maps.Keys(values)) {
+	for _, key := range sorting.Keys(values) {
 		var part partKey
 		if err := json.Unmarshal([]byte(key), &part); err != nil {
 			unread = errors.Join(unread, fmt.Errorf("key %q: %w", key, err))

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"callboard/internal/sorting"
 	"callboard/subscribe"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/proximity"
@@ -152,7 +153,7 @@ func (s *Stage) withholdPoses(broker, why string) {
 			kept = append(kept, p)
 		}
 	}
-	slices.Sort(unplaced)
+	sorting.Sort(unplaced)
 	doubts := map[string]string{}
 	for _, robot := range unplaced {
 		if s.owners[robot] == broker {

@@ -12,6 +12,7 @@ import (
 
 	"callboard/internal/clock"
 	"callboard/internal/lograte"
+	"callboard/internal/sorting"
 	"callboard/internal/wake"
 	"callboard/subscribe/proximity"
 )
@@ -232,7 +233,7 @@ func (h *Hub) Unplaced(world string) []string {
 		return nil
 	}
 	unplaced := slices.Concat(w.stage.stage.Unplaced(h.now()), w.stage.withheld)
-	slices.Sort(unplaced)
+	sorting.Sort(unplaced)
 	return slices.Compact(unplaced)
 }
 

@@ -2,9 +2,9 @@ package poses
 
 import (
 	"maps"
-	"slices"
 	"time"
 
+	"callboard/internal/sorting"
 	"callboard/subscribe/proximity"
 )
 
@@ -93,7 +93,7 @@ func (l latest) condense(reports []proximity.Report, through int64) (all []proxi
 			rest = append(rest, r)
 		}
 	}
-	for _, robot := range slices.Sorted(maps.Keys(l)) {
+	for _, robot := range sorting.Keys(l) {
 		all = append(all, l[robot])
 	}
 	return append(all, rest...)

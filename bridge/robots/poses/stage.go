@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"callboard/internal/sorting"
 	"callboard/internal/wake"
 	"callboard/subscribe/proximity"
 )
@@ -248,5 +249,5 @@ func (s *Stage) count(sum *Stats) {
 	sum.Received += s.received
 	sum.LastLate = cmp.Or(stats.LastLate, sum.LastLate)
 	sum.Adrift = append(sum.Adrift, stats.Adrift...)
-	slices.Sort(sum.Adrift)
+	sorting.Sort(sum.Adrift)
 }

@@ -4,11 +4,11 @@ package migration
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"strings"
 
 	"callboard/bridge/overlay/api"
+	"callboard/internal/sorting"
 )
 
 // Told is the record in which those formats stored rosters and values. It is encoded like any record.
@@ -119,13 +119,13 @@ func (c *Converter) set(g group, f fact, isSet bool) {
 // values returns what a group's keys amount to.
 func (c *Converter) values(g group) api.Values {
 	var facts []fact
-	for _, key := range slices.Sorted(maps.Keys(c.groups[g])) {
+	for _, key := range sorting.Keys(c.groups[g]) {
 		facts = append(facts, fact{key, c.groups[g][key]})
 	}
 	if facts == nil {
 		return nil
 	}
-	slices.SortStableFunc(facts, func(a, b fact) int { return cmp.Compare(a.number, b.number) })
+	sorting.SortStableFunc(facts, func(a, b fact) int { return cmp.Compare(a.number, b.number) })
 	switch g.space {
 	case api.SpaceStops:
 		return stopValues(g.id, facts, c.claimAddress)

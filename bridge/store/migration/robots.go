@@ -3,10 +3,10 @@ package migration
 import (
 	"cmp"
 	"encoding/json"
-	"slices"
 	"strings"
 
 	"callboard/bridge/overlay/api"
+	"callboard/internal/sorting"
 )
 
 // A robot's record had a key for each sensor, one if it was forgotten, and its ROS identity and
@@ -77,7 +77,7 @@ func partValue(facts []fact) string {
 		p, _ := parsePiece(f.key)
 		pieces = append(pieces, p)
 	}
-	slices.SortStableFunc(pieces, func(a, b piece) int { return cmp.Compare(a.Offset, b.Offset) })
+	sorting.SortStableFunc(pieces, func(a, b piece) int { return cmp.Compare(a.Offset, b.Offset) })
 	var header struct {
 		IsForgotten bool              `json:"forgotten,omitempty"`
 		Sensors     []json.RawMessage `json:"sensors,omitempty"`

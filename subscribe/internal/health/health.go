@@ -2,10 +2,9 @@
 package health
 
 import (
-	"maps"
-	"slices"
 	"strings"
 
+	"callboard/internal/sorting"
 	"callboard/subscribe/input"
 	"callboard/subscribe/internal/eventtime"
 	"callboard/subscribe/internal/stamps"
@@ -109,7 +108,7 @@ func (h *Inputs) Describe(out *view.Sight) (validity map[string]*ValiditySamples
 		d.Stale = fault == input.Stale
 	}
 	if len(h.fields) < maxSuppliedFields {
-		fields = slices.Sorted(maps.Keys(h.fields))
+		fields = sorting.Keys(h.fields)
 	}
 	return h.validity.samples, fields
 }

@@ -2,9 +2,9 @@ package clipwriter
 
 import (
 	"cmp"
-	"slices"
 
 	"callboard/bridge/clientapi"
+	"callboard/internal/sorting"
 )
 
 // List reads the folders of the rules in force, and returns their clips, newest first.
@@ -24,6 +24,6 @@ func (w *Writer) List() []clientapi.Clip {
 			}
 		}
 	}
-	slices.SortStableFunc(all, func(a, b clientapi.Clip) int { return cmp.Compare(b.Time, a.Time) })
+	sorting.SortStableFunc(all, func(a, b clientapi.Clip) int { return cmp.Compare(b.Time, a.Time) })
 	return all
 }

@@ -9,6 +9,7 @@ import (
 
 	"callboard/bridge/extensions/clip"
 	"callboard/bridge/extensions/clip/folder"
+	"callboard/internal/sorting"
 	"callboard/internal/wake"
 )
 
@@ -64,7 +65,7 @@ func (w *Writer) savePending() {
 	w.mu.Lock()
 	clips := slices.Collect(maps.Values(w.pending))
 	w.mu.Unlock()
-	slices.SortFunc(clips, func(a, b folder.Pending) int { return a.Happened.Compare(b.Happened) })
+	sorting.SortFunc(clips, func(a, b folder.Pending) int { return a.Happened.Compare(b.Happened) })
 	if err := folder.SavePending(w.pendingPath, clips); err != nil {
 		w.log.Warn("cannot save the list of pending clips; a crash could lose them without a report", "error", err)
 	}

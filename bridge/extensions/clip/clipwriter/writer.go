@@ -18,6 +18,7 @@ import (
 	"callboard/internal/concurrent"
 	"callboard/internal/lograte"
 	"callboard/internal/metric"
+	"callboard/internal/sorting"
 	"callboard/internal/wake"
 )
 
@@ -244,7 +245,7 @@ func (w *Writer) Measure(to *metric.Set) {
 				rules = append(rules, c.rule)
 			}
 		}
-		slices.Sort(rules)
+		sorting.Sort(rules)
 		for _, rule := range slices.Compact(rules) {
 			for _, f := range []*metric.Family{clipsWritten, clipsIncomplete} {
 				to.Give(f, float64(w.counts[clipCount{family: f, rule: rule}]), rule)

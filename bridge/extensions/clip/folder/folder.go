@@ -18,6 +18,7 @@ import (
 	"callboard/bridge/extensions/clip"
 	"callboard/bridge/recording"
 	"callboard/internal/safefile"
+	"callboard/internal/sorting"
 )
 
 const (
@@ -240,7 +241,7 @@ func (s *Store) list(dir, rule string) (all []*File, err error) {
 	}
 	s.folders[dir] = known
 	all = slices.DeleteFunc(slices.Collect(maps.Values(known)), func(f *File) bool { return f == nil || f.Rule != rule })
-	slices.SortFunc(all, func(a, b *File) int { return cmp.Or(b.Written.Compare(a.Written), cmp.Compare(b.Name, a.Name)) })
+	sorting.SortFunc(all, func(a, b *File) int { return cmp.Or(b.Written.Compare(a.Written), cmp.Compare(b.Name, a.Name)) })
 	return all, nil
 }
 

@@ -3,13 +3,12 @@ package pool
 import (
 	"encoding/json"
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 
 	"callboard/bridge/config"
 	"callboard/bridge/extensions/nats/natsconn"
 	"callboard/bridge/overlay/api"
+	"callboard/internal/sorting"
 )
 
 // Board is what a fleet's bucket says, as of some revision. Its maps are by what stands
@@ -155,7 +154,7 @@ const (
 // Servers lists the fleet's Player servers, by address.
 func (b *Board) Servers() []Server {
 	all := make([]Server, 0, len(b.players))
-	for _, key := range slices.Sorted(maps.Keys(b.players)) {
+	for _, key := range sorting.Keys(b.players) {
 		p, c := b.players[key], b.claims[key]
 		s := Server{Address: p.Address, Robots: p.names, World: p.World, State: Waiting, key: key, turn: c.Turn}
 		switch _, lives := b.beats[natsconn.Key(c.Broker)]; {
@@ -176,6 +175,6 @@ func (b *Board) Brokers() (ids []string) {
 	for _, last := range b.beats {
 		ids = append(ids, last.broker)
 	}
-	slices.Sort(ids)
+	sorting.Sort(ids)
 	return ids
 }

@@ -1,6 +1,6 @@
 package pool
 
-import "slices"
+import "callboard/internal/sorting"
 
 // pulse finds out which brokers live. It goes by a broker's own beats, not by a clock:
 // another is dead when the bucket has taken deadAfter of those and none of the other's.
@@ -52,6 +52,6 @@ func (p *pulse) living(self string) []string {
 			all = append(all, id)
 		}
 	}
-	slices.Sort(all)
+	sorting.Sort(all)
 	return all
 }

@@ -3,6 +3,8 @@ package pool
 import (
 	"cmp"
 	"slices"
+
+	"callboard/internal/sorting"
 )
 
 // lot is a Player server that is shared out.
@@ -20,7 +22,7 @@ type lot struct {
 // together. So with one robot a lot, shares differ by one at most, and no fewer moves
 // lead there.
 func share(lots []lot, brokers []string) map[string]string {
-	lots = slices.SortedFunc(slices.Values(lots), func(a, b lot) int {
+	lots = sorting.SortedFunc(slices.Values(lots), func(a, b lot) int {
 		return cmp.Or(cmp.Compare(b.robots, a.robots), cmp.Compare(a.key, b.key))
 	})
 	load, has, moves := map[string]int{}, map[string][]lot{}, map[string]string{}
@@ -39,7 +41,7 @@ func share(lots []lot, brokers []string) map[string]string {
 	}
 	for moved := true; moved; {
 		moved = false
-		order := slices.SortedFunc(slices.Values(brokers), byLoad)
+		order := sorting.SortedFunc(slices.Values(brokers), byLoad)
 		for _, from := range slices.Backward(order) {
 			if i := closing(has[from], load[from]-load[order[0]]); i >= 0 {
 				move(has[from][i], order[0])

@@ -3,13 +3,13 @@ package hosting
 import (
 	"context"
 	"maps"
-	"slices"
 	"strconv"
 
 	"callboard/bridge/node/poll"
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots/presses"
 	"callboard/internal/deadline"
+	"callboard/internal/sorting"
 )
 
 // handover is the spells of a robot that has moved away, until its new host has them. Its JSON is stored.
@@ -50,7 +50,7 @@ func (s *Service) offerHandovers(ctx context.Context) {
 	s.mu.Lock()
 	pending := maps.Clone(s.handovers)
 	s.mu.Unlock()
-	for _, key := range slices.Sorted(maps.Keys(pending)) {
+	for _, key := range sorting.Keys(pending) {
 		if !s.takeHandover(pending[key]) && !s.sendHandover(ctx, pending[key]) {
 			continue
 		}

@@ -11,6 +11,7 @@ import (
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots/published"
 	"callboard/internal/deadline"
+	"callboard/internal/sorting"
 	"callboard/internal/wake"
 	"callboard/player"
 )
@@ -90,12 +91,12 @@ func (s *Service) Run(ctx context.Context, start <-chan struct{}) {
 		s.mu.Lock()
 		stopped := ctx.Err() != nil // under the lock, so that no worker starts afterwards
 		s.deleteReceipts(s.ledger.Expire(uint64(max(0, s.config.Clock.Micro()-s.config.SessionTime.Microseconds()))))
-		robots := slices.Sorted(maps.Keys(s.watched))
+		robots := sorting.Keys(s.watched)
 		if len(robots) > 0 {
 			probe = time.After(probeEach)
 		}
 		if checksAll {
-			robots = slices.Sorted(maps.Keys(s.hosts))
+			robots = sorting.Keys(s.hosts)
 		}
 		s.mu.Unlock()
 		if stopped {
@@ -234,7 +235,7 @@ func (s *Service) checkLocalUntil(ctx context.Context, done <-chan struct{}) {
 		}
 		start := time.Now()
 		s.mu.Lock()
-		robots := slices.Sorted(maps.Keys(s.watched))
+		robots := sorting.Keys(s.watched)
 		s.mu.Unlock()
 		all, _ := s.listSought(robots)
 		if s.locateHere(ctx, all) != nil {

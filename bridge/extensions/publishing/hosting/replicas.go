@@ -2,7 +2,6 @@ package hosting
 
 import (
 	"context"
-	"maps"
 	"slices"
 	"time"
 
@@ -10,6 +9,7 @@ import (
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots/published"
 	"callboard/internal/deadline"
+	"callboard/internal/sorting"
 )
 
 const (
@@ -43,7 +43,7 @@ func (s *Service) runReplicas(ctx context.Context) {
 	for deadline.Pause(ctx, s.config.Heartbeat) {
 		for s.network.IsLinked() && deadline.Pause(ctx, probeEach) {
 			s.mu.Lock()
-			robots := slices.Sorted(maps.Keys(s.watched))
+			robots := sorting.Keys(s.watched)
 			s.mu.Unlock()
 			s.share(ctx, robots...)
 			s.adoptStranded(ctx)

@@ -2,13 +2,13 @@ package hosting
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"time"
 
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots"
 	"callboard/bridge/robots/published"
+	"callboard/internal/sorting"
 	"callboard/subscribe/proximity"
 )
 
@@ -135,7 +135,7 @@ func (s *Service) Resume(local *robots.Robots) (added []string) {
 	s.resumeDeliveries()
 	worlds := s.resumeRobots()
 	s.stored = nil
-	for _, robot := range slices.Sorted(maps.Keys(s.hosts)) {
+	for _, robot := range sorting.Keys(s.hosts) {
 		h := s.lockHost(robot)
 		world, isPublished := worlds[robot]
 		if isPublished && len(h.publishers)+len(h.members) > 0 && !local.Reads(robot) && local.PlacePublished(robot, world) == nil {
@@ -159,7 +159,7 @@ func (s *Service) resumeDeliveries() {
 		}
 	}
 	receipts := decode[published.Receipt](s, s.stored[api.SpaceReceipts])
-	slices.SortStableFunc(receipts, func(a, b published.Receipt) int { return cmp.Compare(a.At, b.At) })
+	sorting.SortStableFunc(receipts, func(a, b published.Receipt) int { return cmp.Compare(a.At, b.At) })
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, r := range receipts {

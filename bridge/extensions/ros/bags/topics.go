@@ -12,6 +12,7 @@ import (
 	"callboard/bridge/recording"
 	"callboard/internal/problem"
 	"callboard/internal/rosdef"
+	"callboard/internal/sorting"
 	"callboard/player"
 )
 
@@ -70,7 +71,7 @@ func (g *bagGroup) numberTopics() map[topicKey]uint16 {
 	for _, b := range g.bags {
 		all = append(all, b.listed...)
 	}
-	slices.SortStableFunc(all, func(a, b *rosbag.Topic) int { return cmp.Compare(a.Name, b.Name) })
+	sorting.SortStableFunc(all, func(a, b *rosbag.Topic) int { return cmp.Compare(a.Name, b.Name) })
 	indexes := map[topicKey]uint16{}
 	for _, t := range all {
 		if _, found := indexes[keyOf(t)]; !found && len(indexes) <= math.MaxUint16 {
@@ -129,7 +130,7 @@ func (b *bag) findClock(v *bagView) *toplayer.Topic {
 			return
 		}
 		byCount := slices.Clone(b.listed)
-		slices.SortStableFunc(byCount, func(x, y *rosbag.Topic) int { return cmp.Compare(y.Count, x.Count) })
+		sorting.SortStableFunc(byCount, func(x, y *rosbag.Topic) int { return cmp.Compare(y.Count, x.Count) })
 		for _, t := range byCount {
 			messageType, err := b.types[keyOf(t)]()
 			if err != nil || t.Count == 0 || !messageType.HasHeader() {

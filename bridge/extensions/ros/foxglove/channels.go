@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"callboard/bridge/extensions/ros/rosgraph"
+	"callboard/internal/sorting"
 	"callboard/subscribe/protocol"
 )
 
@@ -61,7 +62,7 @@ func (c *client) changed(write func(*said)) {
 		}
 	}
 	if len(gone) > 0 {
-		slices.Sort(gone)
+		sorting.Sort(gone)
 		write(message("unadvertise", object{"channelIds": gone}))
 	}
 	for part := range slices.Chunk(added, maxAdvertised) {
@@ -178,7 +179,7 @@ func news(old, now map[string]string) []string {
 			names = append(names, name)
 		}
 	}
-	slices.Sort(names)
+	sorting.Sort(names)
 	return names
 }
 
@@ -189,7 +190,7 @@ func losses(old, now map[string]string) []string {
 			names = append(names, name)
 		}
 	}
-	slices.Sort(names)
+	sorting.Sort(names)
 	return names
 }
 

@@ -4,11 +4,11 @@ import (
 	"context"
 	"encoding/binary"
 	"encoding/json"
-	"slices"
 	"strings"
 
 	"callboard/bridge/extensions/ros/messages"
 	"callboard/bridge/extensions/ros/rosgraph"
+	"callboard/internal/sorting"
 	"callboard/subscribe/protocol"
 )
 
@@ -85,11 +85,11 @@ func (c *client) changedServices(write func(*said)) {
 		}
 	}
 	if len(gone) > 0 {
-		slices.Sort(gone)
+		sorting.Sort(gone)
 		write(message("unadvertiseServices", object{"serviceIds": gone}))
 	}
 	if len(added) > 0 {
-		slices.SortFunc(added, func(a, b advertisedService) int { return int(a.ID) - int(b.ID) })
+		sorting.SortFunc(added, func(a, b advertisedService) int { return int(a.ID) - int(b.ID) })
 		write(message("advertiseServices", object{"services": added}))
 	}
 }

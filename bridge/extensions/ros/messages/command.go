@@ -2,9 +2,9 @@ package messages
 
 import (
 	"fmt"
-	"maps"
-	"slices"
 	"strconv"
+
+	"callboard/internal/sorting"
 )
 
 // CommandFromJSON is FromJSON for a message that commands a robot. It refuses null where
@@ -39,7 +39,7 @@ func checkFinite(v any, at string) error {
 			return fmt.Errorf("%s: %v; expected a finite number", at, v)
 		}
 	case Message:
-		for _, name := range slices.Sorted(maps.Keys(v)) {
+		for _, name := range sorting.Keys(v) {
 			if err := checkFinite(v[name], join(at, name)); err != nil {
 				return err
 			}

@@ -15,6 +15,7 @@ import (
 
 	"callboard/internal/bagfile"
 	"callboard/internal/safefile"
+	"callboard/internal/sorting"
 )
 
 // loadFolder adds the files of a bag folder. It fails only if none is readable.
@@ -104,7 +105,7 @@ func foundFiles(dir string) ([]string, error) {
 	case len(bags) != 1:
 		return nil, inFile(dir, fmt.Sprintf("the folder has %d files of different bags, from %s to %s, and no metadata.yaml that lists them; name the files to read", len(all), all[0], all[len(all)-1]))
 	}
-	slices.SortStableFunc(names, func(a, b string) int {
+	sorting.SortStableFunc(names, func(a, b string) int {
 		return cmp.Compare(len(strings.TrimSuffix(a, ".zstd")), len(strings.TrimSuffix(b, ".zstd")))
 	})
 	return names, nil

@@ -5,9 +5,9 @@ import (
 	"errors"
 	"io"
 	"maps"
-	"slices"
 
 	"callboard/internal/problem"
+	"callboard/internal/sorting"
 )
 
 const (
@@ -43,7 +43,7 @@ func mergeTopics(wanted selection, open opener) (cursor, error) {
 		return open(wanted, 1)
 	}
 	m := &merge{reported: map[string]bool{}}
-	topics := slices.SortedFunc(maps.Keys(wanted), compareTopics)
+	topics := sorting.SortedFunc(maps.Keys(wanted), compareTopics)
 	lanes := min(len(topics), maxLanes)
 	for first := range lanes {
 		group := selection{}

@@ -11,10 +11,10 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"slices"
 	"strings"
 
 	"callboard/internal/mcap"
+	"callboard/internal/sorting"
 
 	"callboard/internal/bagfile"
 	"callboard/internal/problem"
@@ -130,7 +130,7 @@ func (r *Reader) Format() string { return r.format }
 
 // Topics returns the topics, sorted by name.
 func (r *Reader) Topics() []*Topic {
-	return slices.SortedFunc(maps.Values(r.topics), compareTopics)
+	return sorting.SortedFunc(maps.Values(r.topics), compareTopics)
 }
 
 func compareTopics(a, b *Topic) int {

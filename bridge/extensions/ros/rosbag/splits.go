@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"callboard/internal/problem"
+	"callboard/internal/sorting"
 )
 
 // maxOpenSplits limits the files of a bag that are read together.
@@ -36,7 +37,7 @@ func (r *Reader) mergeSplits() {
 		files = append(files, split{p, span})
 		previousEnd = span.End
 	}
-	slices.SortStableFunc(files, func(a, b split) int { return cmp.Compare(a.span.Start, b.span.Start) })
+	sorting.SortStableFunc(files, func(a, b split) int { return cmp.Compare(a.span.Start, b.span.Start) })
 	var overlap, end int64
 	for _, f := range files {
 		overlap = max(overlap, end-f.span.Start)

@@ -8,6 +8,7 @@ import (
 	"callboard/bridge/clientapi"
 	"callboard/bridge/extensions/ros/messages"
 	"callboard/bridge/extensions/ros/rosgraph"
+	"callboard/internal/sorting"
 )
 
 // reserved reports whether a name is the broker's, or could become a robot's. Relaying
@@ -41,7 +42,7 @@ func (c *client) clientTopic(name string) *rosgraph.Topic {
 
 // clientTopics returns all of them.
 func (c *client) clientTopics() (all []*rosgraph.Topic) {
-	for _, name := range slices.Sorted(slices.Values(c.dialect.relay.names())) {
+	for _, name := range sorting.Sorted(slices.Values(c.dialect.relay.names())) {
 		if t := c.clientTopic(name); t != nil {
 			all = append(all, t)
 		}

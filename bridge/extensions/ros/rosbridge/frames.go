@@ -1,12 +1,11 @@
 package rosbridge
 
 import (
-	"maps"
-	"slices"
 	"time"
 
 	"callboard/bridge/clientapi"
 	"callboard/bridge/extensions/ros/messages"
+	"callboard/internal/sorting"
 	"callboard/subscribe/protocol"
 )
 
@@ -49,7 +48,7 @@ func (c *client) sendFrames(to clientapi.Messages, s *stream) {
 		return
 	}
 	all := make([]messages.Frames, 0, len(s.frames))
-	for _, robot := range slices.Sorted(maps.Keys(s.frames)) {
+	for _, robot := range sorting.Keys(s.frames) {
 		all = append(all, s.frames[robot])
 	}
 	s.frames, s.last = nil, time.Now()

@@ -8,6 +8,7 @@ import (
 
 	"callboard/bridge/extensions/ros/messages"
 	"callboard/bridge/extensions/ros/rosgraph"
+	"callboard/internal/sorting"
 )
 
 // api is one of rosapi's services, with which clients look around.
@@ -166,7 +167,7 @@ func (c *client) serviceNames(kind string) []string {
 			names = append(names, name)
 		}
 	}
-	slices.Sort(names)
+	sorting.Sort(names)
 	return names
 }
 
@@ -177,7 +178,7 @@ func serviceProviders(c *client, args messages.Message) (any, error) {
 			nodes = append(nodes, s.node)
 		}
 	}
-	slices.Sort(nodes)
+	sorting.Sort(nodes)
 	return object{"providers": nodes}, nil
 }
 
@@ -209,7 +210,7 @@ func nodeDetails(c *client, args messages.Message) (any, error) {
 			services = append(services, service)
 		}
 	}
-	slices.Sort(services)
+	sorting.Sort(services)
 	return object{"subscribing": in, "publishing": out, "services": services}, nil
 }
 

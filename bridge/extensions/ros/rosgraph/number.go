@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"callboard/bridge/robots"
+	"callboard/internal/sorting"
 )
 
 // number assigns the N of robot_N to the robots that have none. stage_ros counts the
@@ -31,10 +32,10 @@ func (g *Graph) number(list []robots.Robot) {
 	if !slices.ContainsFunc(others, connected) {
 		others = nil
 	}
-	slices.SortFunc(placed, func(a, b robots.Robot) int {
+	sorting.SortFunc(placed, func(a, b robots.Robot) int {
 		return cmp.Or(strings.Compare(a.World, b.World), cmp.Compare(worldIndex(a), worldIndex(b)), natural(a.Robot, b.Robot))
 	})
-	slices.SortFunc(others, func(a, b robots.Robot) int { return natural(a.Robot, b.Robot) })
+	sorting.SortFunc(others, func(a, b robots.Robot) int { return natural(a.Robot, b.Robot) })
 	taken, next := map[int]bool{}, 0
 	for _, n := range g.numbers {
 		taken[n], next = true, max(next, n+1)

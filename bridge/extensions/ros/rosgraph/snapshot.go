@@ -10,6 +10,7 @@ import (
 	"callboard/bridge/clientapi"
 	"callboard/bridge/extensions/ros/messages"
 	"callboard/bridge/robots"
+	"callboard/internal/sorting"
 	"callboard/player"
 	"callboard/subscribe/protocol"
 )
@@ -151,7 +152,7 @@ type known struct {
 func build(k known) *Snapshot {
 	s := &Snapshot{byName: map[string]*Robot{}, topics: map[string]*Topic{}}
 	list := slices.Clone(k.robots)
-	slices.SortStableFunc(list, func(a, b robots.Robot) int { return cmp.Compare(uint(k.number(a.Robot)), uint(k.number(b.Robot))) }) // -1 last
+	sorting.SortStableFunc(list, func(a, b robots.Robot) int { return cmp.Compare(uint(k.number(a.Robot)), uint(k.number(b.Robot))) }) // -1 last
 	segments := map[string]bool{}
 	served := 0 // publishers come and go, and must not rename a single robot's topics
 	for i := range list {
@@ -180,7 +181,7 @@ func build(k known) *Snapshot {
 	s.add(&Topic{Name: "/tf_static", Type: "tf2_msgs/TFMessage", Use: Static, Latched: true})
 	s.add(&Topic{Name: "/rosout", Type: "rosgraph_msgs/Log", Use: Log})
 	s.add(&Topic{Name: "/callboard/status", Type: "std_msgs/String", Use: Events})
-	slices.SortFunc(s.Topics, func(a, b *Topic) int { return strings.Compare(a.Name, b.Name) })
+	sorting.SortFunc(s.Topics, func(a, b *Topic) int { return strings.Compare(a.Name, b.Name) })
 	return s
 }
 
@@ -219,7 +220,7 @@ func (r *Robot) addDevices(list []robots.Device, before *Snapshot) {
 			r.Devices = append(r.Devices, &Device{Interface: d.Interface, Index: d.Index, Geometry: d.Geometry, Frame: messages.FrameBase, known: d.known, published: d.published})
 		}
 	}
-	slices.SortStableFunc(r.Devices, func(a, b *Device) int { return cmp.Compare(a.Index, b.Index) })
+	sorting.SortStableFunc(r.Devices, func(a, b *Device) int { return cmp.Compare(a.Index, b.Index) })
 	r.byDevice = make(map[address]*Device, len(r.Devices))
 	all := make([]*player.Device, len(r.Devices))
 	for i, d := range r.Devices {

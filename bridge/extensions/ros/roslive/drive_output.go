@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"callboard/internal/rosdef"
+	"callboard/internal/sorting"
 	"callboard/player"
 )
 
@@ -203,6 +204,6 @@ func graphWarnings(conn *Conn, topic string) (warnings []string) {
 
 func withoutBridge(nodes []string) []string {
 	others := slices.DeleteFunc(slices.Clone(nodes), func(node string) bool { return strings.Contains(node, "foxglove") })
-	slices.Sort(others)
+	sorting.Sort(others)
 	return others
 }

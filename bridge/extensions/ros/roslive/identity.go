@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"callboard/bridge/extensions/ros/toplayer"
+	"callboard/internal/sorting"
 	"callboard/player"
 )
 
@@ -158,6 +159,6 @@ func (s *Source) changeIdentities(change func()) {
 // listRobots names the robots that are served or remembered. It requires mu.
 func (s *Source) listRobots() {
 	names := slices.AppendSeq(slices.Collect(maps.Keys(s.ports)), maps.Keys(s.identities))
-	slices.Sort(names)
+	sorting.Sort(names)
 	s.names = slices.Compact(names)
 }

@@ -5,14 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 	"sync"
 	"time"
 
 	"callboard/bridge/extensions/ros/toplayer"
 	"callboard/internal/rosdef"
+	"callboard/internal/sorting"
 	"callboard/player"
 )
 
@@ -79,7 +78,7 @@ func newLink(s *Source, conn *Conn) *link {
 	l := &link{source: s, conn: conn, outdated: make(chan struct{}, 1), mu: &s.arranging, live: toplayer.NewLive(poses), byKey: map[topicKey]*topic{}}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	for _, name := range slices.Sorted(maps.Keys(s.identities)) {
+	for _, name := range sorting.Keys(s.identities) {
 		l.live.Expect(s.identities[name])
 	}
 	l.listedAt = conn.opened
@@ -277,7 +276,7 @@ func (l *link) setOpen(p *port, index uint16, open bool) {
 // follow converts a topic's messages for the devices that are open.
 func (l *link) follow(t *topic) {
 	var devices []*player.Device
-	for _, name := range slices.Sorted(maps.Keys(l.ports)) {
+	for _, name := range sorting.Keys(l.ports) {
 		if p := l.ports[name]; p.open[t.index] && p.topics[t.index] != nil {
 			devices = append(devices, p.topics[t.index])
 		}

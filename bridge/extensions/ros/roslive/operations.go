@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"callboard/internal/rosdef"
+	"callboard/internal/sorting"
 )
 
 const maxChannels = 1 << 14 // and topics in the graph
@@ -113,7 +114,7 @@ func (c *Conn) updateGraph(o *operation) error {
 func (c *Conn) Channels() []*Channel {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return slices.SortedFunc(maps.Values(c.channels), func(a, b *Channel) int {
+	return sorting.SortedFunc(maps.Values(c.channels), func(a, b *Channel) int {
 		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.ID, b.ID))
 	})
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"callboard/internal/sorting"
 	"callboard/player"
 )
 
@@ -224,7 +225,7 @@ func (f forest) edgesAbove(starts []frame) (all []KnownEdge) {
 			all = append(all, known)
 		}
 	}
-	slices.SortFunc(all, func(a, b KnownEdge) int { return cmp.Or(cmp.Compare(a.Tree, b.Tree), cmp.Compare(a.Child, b.Child)) })
+	sorting.SortFunc(all, func(a, b KnownEdge) int { return cmp.Or(cmp.Compare(a.Tree, b.Tree), cmp.Compare(a.Child, b.Child)) })
 	return slices.Compact(all)
 }
 

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"callboard/internal/rosdef"
+	"callboard/internal/sorting"
 	"callboard/player"
 )
 
@@ -216,7 +217,7 @@ func (l *Live) surveySensor(t *LiveTopic, received int64, data []byte) {
 // Arrange replaces the Layout. Clocks and transforms continue, but Follow must be called again.
 func (l *Live) Arrange() []LiveRobot {
 	byName := slices.Clone(l.topics)
-	slices.SortStableFunc(byName, func(a, b *LiveTopic) int { return cmp.Compare(a.surveyed.Name, b.surveyed.Name) })
+	sorting.SortStableFunc(byName, func(a, b *LiveTopic) int { return cmp.Compare(a.surveyed.Name, b.surveyed.Name) })
 	var topics []*Topic
 	for _, t := range byName {
 		t.arranged = t.forLayout()

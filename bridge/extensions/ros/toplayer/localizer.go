@@ -4,6 +4,7 @@ import (
 	"math"
 	"slices"
 
+	"callboard/internal/sorting"
 	"callboard/player"
 )
 
@@ -76,6 +77,6 @@ func medianGap(samples []stamped) int64 {
 	if len(gaps) < 2 {
 		return 0
 	}
-	slices.Sort(gaps)
+	sorting.Sort(gaps)
 	return gaps[(len(gaps)-1)/2]
 }

@@ -3,12 +3,12 @@ package toplayer
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"path"
 	"slices"
 	"strings"
 
 	"callboard/internal/problem"
+	"callboard/internal/sorting"
 	"callboard/player"
 	"callboard/player/iface"
 )
@@ -82,7 +82,7 @@ func (t *Topic) surveyPose(w wire, received int64) {
 // addPosedRobots adds a robot for each name with a pose_topic in the bag, unless
 // a robot has that name.
 func (l *Layout) addPosedRobots() {
-	for _, name := range slices.Sorted(maps.Keys(l.poseSettings)) {
+	for _, name := range sorting.Keys(l.poseSettings) {
 		topic := l.poseSettings[name].Topic
 		if name == "" || topic == "" || slices.ContainsFunc(l.robots, func(r *robot) bool { return robotName(r.namespace) == name }) {
 			continue

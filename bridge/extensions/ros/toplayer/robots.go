@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"callboard/internal/sorting"
 	"callboard/player"
 )
 
@@ -45,14 +46,14 @@ func (l *Layout) findBases() *bases {
 			children = append(children, child)
 		}
 	}
-	named := slices.SortedFunc(maps.Keys(l.frames), func(a, b frame) int { return cmp.Or(cmp.Compare(a.tree, b.tree), cmp.Compare(a.name, b.name)) })
+	named := sorting.SortedFunc(maps.Keys(l.frames), func(a, b frame) int { return cmp.Or(cmp.Compare(a.tree, b.tree), cmp.Compare(a.name, b.name)) })
 	for _, f := range append(named, children...) {
 		base := frame{f.tree, l.frames.highest(f, isBase)}
 		if base.name != "" && (l.frames[base] != nil || slices.Contains(children, f)) {
 			b.add(base)
 		}
 	}
-	slices.SortStableFunc(children, func(x, y frame) int { return len(l.frames.chain(x)) - len(l.frames.chain(y)) })
+	sorting.SortStableFunc(children, func(x, y frame) int { return len(l.frames.chain(x)) - len(l.frames.chain(y)) })
 	for _, f := range children {
 		if b.of(f) == "" && !l.isFixed(f) {
 			b.add(f)
@@ -131,7 +132,7 @@ func (l *Layout) makeRobots() {
 	complete := func(ns string) bool { return ns != "/" && has[ns] == contents{true, true} }
 	// A robot takes the namespace of its first topic.
 	sensors := slices.Clone(l.sensors)
-	slices.SortStableFunc(sensors, func(x, y *Topic) int {
+	sorting.SortStableFunc(sensors, func(x, y *Topic) int {
 		p, q := has[x.namespace], has[y.namespace]
 		return cmp.Or(before(p == contents{true, true}, q == contents{true, true}), before(p != contents{}, q != contents{}),
 			strings.Count(path.Join(x.namespace, "x"), "/")-strings.Count(path.Join(y.namespace, "x"), "/"), before(p.scan, q.scan),
@@ -196,7 +197,7 @@ func (l *Layout) addRobot(ns, tree, base string) *robot {
 
 // number names the robots, and gives them their ports and devices.
 func (l *Layout) number(sensors []*Topic) {
-	slices.SortStableFunc(l.robots, func(a, b *robot) int {
+	sorting.SortStableFunc(l.robots, func(a, b *robot) int {
 		return cmp.Or(cmp.Compare(a.namespace, b.namespace), cmp.Compare(a.base, b.base))
 	})
 	sharing, taken := map[string]int{}, map[string]bool{}
@@ -214,7 +215,7 @@ func (l *Layout) number(sensors []*Topic) {
 		taken[r.name] = true
 	}
 	// Siblings come last, so that they change the index of no other topic.
-	slices.SortStableFunc(sensors, func(a, b *Topic) int {
+	sorting.SortStableFunc(sensors, func(a, b *Topic) int {
 		return cmp.Or(cmp.Compare(a.interf, b.interf), before(!a.isSibling, !b.isSibling))
 	})
 	for _, t := range sensors {

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"callboard/internal/sorting"
 	"callboard/player"
 )
 
@@ -102,7 +103,7 @@ func Join(all []*Layout) {
 		spans[l], own[l] = l.span(), maps.Clone(l.frames)
 	}
 	all = slices.Clone(all)
-	slices.SortStableFunc(all, func(a, b *Layout) int { return cmp.Compare(spans[a].first, spans[b].first) })
+	sorting.SortStableFunc(all, func(a, b *Layout) int { return cmp.Compare(spans[a].first, spans[b].first) })
 	for i, l := range all {
 		earlier := slices.Clone(all[:i])
 		slices.Reverse(earlier)

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"callboard/internal/rosdef"
+	"callboard/internal/sorting"
 	"callboard/player"
 	"callboard/player/iface"
 )
@@ -90,7 +91,7 @@ func (l *Layout) addPlainRobots() {
 			driven = append(driven, ns)
 		}
 	}
-	slices.Sort(driven)
+	sorting.Sort(driven)
 	for _, ns := range slices.Compact(driven) {
 		nested := slices.ContainsFunc(l.robots, func(r *robot) bool { return within(ns, r.namespace) })
 		if !nested && len(l.robots) < maxDevices {

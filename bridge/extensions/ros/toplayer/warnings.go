@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"callboard/internal/sorting"
 	"callboard/player"
 )
 
@@ -89,7 +90,7 @@ func (l *Layout) warn() {
 func (l *Layout) warnOfUnrotated() {
 	byNames := func(a, b link) int { return cmp.Or(cmp.Compare(a.parent, b.parent), cmp.Compare(a.child, b.child)) }
 	var links []string
-	for _, k := range slices.SortedFunc(maps.Keys(l.unrotated), byNames) {
+	for _, k := range sorting.SortedFunc(maps.Keys(l.unrotated), byNames) {
 		links = append(links, fmt.Sprintf("%d of %s -> %s", l.unrotated[k], k.parent, k.child))
 	}
 	if len(links) > 0 {

@@ -2,7 +2,6 @@ package blindness
 
 import (
 	"context"
-	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -12,6 +11,7 @@ import (
 	"callboard/bridge/robots/blind"
 	"callboard/bridge/robots/poses"
 	"callboard/internal/deadline"
+	"callboard/internal/sorting"
 )
 
 // network is what the robots of all brokers supply. It belongs to the goroutine of Run.
@@ -73,7 +73,7 @@ func (b *Reporter) survey(ctx context.Context, supplies *Supplies, w *network) (
 	}
 	all = map[string]*blind.Robot{}
 	w.own.MergeInto(all, false)
-	for _, id := range slices.Sorted(maps.Keys(w.peers)) {
+	for _, id := range sorting.Keys(w.peers) {
 		p := w.peers[id]
 		p.mu.Lock()
 		p.copy.MergeInto(all, p.lost)

@@ -17,6 +17,7 @@ import (
 	"callboard/bridge/robots"
 	"callboard/bridge/robots/blind"
 	"callboard/bridge/robots/poses"
+	"callboard/internal/sorting"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/protocol"
 )
@@ -244,7 +245,7 @@ func whole[T any](ctx context.Context, l *Lists, what string, grant clientapi.Gr
 		list = append(list, one)
 	}
 	if l.Network.IsLinked() {
-		slices.SortStableFunc(list, func(a, b listed[T]) int { return compare(a.value, b.value) })
+		sorting.SortStableFunc(list, func(a, b listed[T]) int { return compare(a.value, b.value) })
 	}
 	return list, silent, nil
 }

@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"slices"
 
 	"callboard/bridge/clientapi"
 	"callboard/bridge/node/internal/peers"
@@ -14,6 +13,7 @@ import (
 	"callboard/bridge/robots"
 	"callboard/bridge/robots/blind"
 	"callboard/bridge/robots/poses"
+	"callboard/internal/sorting"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 )
@@ -102,7 +102,7 @@ func Elsewhere[T any](ctx context.Context, network *peers.Network, what string, 
 	for range others {
 		all = append(all, <-answers)
 	}
-	slices.SortFunc(all, func(a, b answer) int { return cmp.Compare(a.from, b.from) })
+	sorting.SortFunc(all, func(a, b answer) int { return cmp.Compare(a.from, b.from) })
 	var list []T
 	for _, a := range all {
 		if a.err != nil && failed != nil {

@@ -5,6 +5,7 @@ import (
 	"sync"
 
 	"callboard/bridge/overlay/api"
+	"callboard/internal/sorting"
 )
 
 // omissions remembers whose parts the latest list of each kind lacked, for the list of brokers.
@@ -32,6 +33,6 @@ func (o *omissions) listsWithout(id api.BrokerID) (lists []string) {
 			lists = append(lists, what)
 		}
 	}
-	slices.Sort(lists)
+	sorting.Sort(lists)
 	return lists
 }

@@ -11,6 +11,7 @@ import (
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots/fairness"
 	"callboard/internal/metric"
+	"callboard/internal/sorting"
 )
 
 // SkippedClient is a client whose tests a broker has skipped because matching fell behind.
@@ -59,7 +60,7 @@ func (s *Skips) Forget(h api.Handle) {
 func (s *Skips) list(grant clientapi.Grant) []SkippedClient {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	all := slices.SortedFunc(maps.Values(s.clients), func(a, b SkippedClient) int { return cmp.Compare(a.Client, b.Client) })
+	all := sorting.SortedFunc(maps.Values(s.clients), func(a, b SkippedClient) int { return cmp.Compare(a.Client, b.Client) })
 	return slices.DeleteFunc(all, func(c SkippedClient) bool { return !peers.MaySee(grant, c.owner) })
 }
 
@@ -78,7 +79,7 @@ func (s *Skips) figures(to *metric.Scrape) {
 		c.Skips += byName[c.Client].Skips
 		byName[c.Client] = c
 	}
-	for _, name := range slices.Sorted(maps.Keys(byName)) {
+	for _, name := range sorting.Keys(byName) {
 		to.Give(skippedClients, metric.Bool(byName[name].Ongoing), name)
 		to.Give(clientSkips, float64(byName[name].Skips), name)
 	}

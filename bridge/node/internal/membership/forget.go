@@ -4,8 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 	"sync"
 
@@ -13,6 +11,7 @@ import (
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay"
 	"callboard/bridge/overlay/api"
+	"callboard/internal/sorting"
 	"callboard/subscribe/protocol"
 )
 
@@ -57,8 +56,8 @@ func (f *forgetting) add(broker string, answer forgetAnswer, err error) {
 }
 
 func (f *forgetting) result(robot string) (any, error) {
-	result := protocol.ForgetResult{Unreachable: slices.Sorted(maps.Keys(f.unreachable))}
-	for _, broker := range slices.Sorted(maps.Keys(f.forgotten)) {
+	result := protocol.ForgetResult{Unreachable: sorting.Keys(f.unreachable)}
+	for _, broker := range sorting.Keys(f.forgotten) {
 		result.Forgotten = append(result.Forgotten, f.forgotten[broker])
 	}
 	if len(result.Forgotten) > 0 {

@@ -5,8 +5,6 @@ package peers
 import (
 	"context"
 	"log/slog"
-	"maps"
-	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -15,6 +13,7 @@ import (
 	"callboard/bridge/overlay/api"
 	"callboard/internal/clock"
 	"callboard/internal/concurrent"
+	"callboard/internal/sorting"
 )
 
 // Config is what a Network needs of the broker.
@@ -115,5 +114,5 @@ func (n *Network) UnreachableBrokers(ctx context.Context) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	return slices.Sorted(maps.Keys(missing)), nil
+	return sorting.Keys(missing), nil
 }

@@ -4,11 +4,11 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"time"
 
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/overlay/overlaytest"
+	"callboard/internal/sorting"
 )
 
 // adhoc measures brokers that move.
@@ -120,8 +120,8 @@ func reportAdhoc(name string, r *overlaytest.Wandered, report func(Result)) {
 		name       string
 		took, best []api.Duration
 	}{{"live", r.Live, r.LiveBest}, {"steady", r.Steady, r.SteadyBest}} {
-		slices.Sort(d.took)
-		slices.Sort(d.best)
+		sorting.Sort(d.took)
+		sorting.Sort(d.best)
 		for _, q := range []struct {
 			name string
 			q    float64

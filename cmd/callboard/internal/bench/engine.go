@@ -14,6 +14,7 @@ import (
 	"callboard/bridge/extensions/nats/natstest"
 	client "callboard/clients/go"
 	"callboard/cmd/callboard/internal/bench/network"
+	"callboard/internal/sorting"
 	"callboard/internal/tempdir"
 )
 
@@ -101,7 +102,7 @@ func (e *engineRun) tell(name, metric string, value float64, unit string) {
 
 // tellTimes tells the median and the longest of times, if there are any.
 func (e *engineRun) tellTimes(name, metric string, all []time.Duration) {
-	if slices.Sort(all); len(all) > 0 {
+	if sorting.Sort(all); len(all) > 0 {
 		e.tell(name, metric+" p50", quantile(all, .5).Seconds(), "s")
 		e.tell(name, metric+" max", quantile(all, 1).Seconds(), "s")
 	}

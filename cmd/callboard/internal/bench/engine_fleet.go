@@ -16,6 +16,7 @@ import (
 	"callboard/bridge/overlay/api"
 	client "callboard/clients/go"
 	"callboard/cmd/callboard/internal/bench/network"
+	"callboard/internal/sorting"
 	"callboard/subscribe/protocol"
 
 	"github.com/nats-io/nats.go"
@@ -67,7 +68,7 @@ func (w *whereabouts) await(ctx context.Context, robots, brokers int) (told time
 		for _, id := range w.from {
 			shares[id]++
 		}
-		counts := slices.Sorted(maps.Values(shares))
+		counts := sorting.Sorted(maps.Values(shares))
 		told = w.lastUp
 		return len(w.from) == robots && len(counts) == brokers && counts[brokers-1]-counts[0] <= 1 && maps.Equal(w.from, w.up), nil
 	})

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -12,6 +11,7 @@ import (
 
 	client "callboard/clients/go"
 	"callboard/cmd/callboard/internal/bench/network"
+	"callboard/internal/sorting"
 )
 
 // killRate is how many readings a second come while processes are killed. Only tests change it.
@@ -75,7 +75,7 @@ func (e *engineRun) killing(ctx context.Context, name string, n *network.Network
 	e.tell(name, "notifications", float64(v.Counts.Notifications), "")
 	e.tell(name, "lost", float64(v.Counts.Missing+v.Counts.Declared+v.Counts.Ended), "")
 	mu.Lock()
-	for _, cause := range slices.Sorted(maps.Keys(gaps)) {
+	for _, cause := range sorting.Keys(gaps) {
 		e.tell(name, "gaps, "+cause, float64(gaps[cause]), "")
 	}
 	mu.Unlock()

@@ -4,11 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"callboard/bridge/benchtest"
 	"callboard/cmd/callboard/internal/bench/network"
+	"callboard/internal/sorting"
 	"callboard/subscribe/protocol"
 )
 
@@ -61,7 +61,7 @@ func (e *engineRun) latency(ctx context.Context) error {
 		}
 	}
 	for i, store := range engineStores {
-		slices.Sort(delays[i])
+		sorting.Sort(delays[i])
 		e.tell("latency, "+store.name, "p50", 1e3*quantile(delays[i], .5).Seconds(), "ms")
 		e.tell("latency, "+store.name, "p99", 1e3*quantile(delays[i], .99).Seconds(), "ms")
 	}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"callboard/internal/sorting"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 
@@ -244,7 +245,7 @@ func (r *matchRun) measure(readings []matchReading, least int, scale float64, me
 		}
 	}
 	for k, w := range methods {
-		slices.Sort(times[k])
+		sorting.Sort(times[k])
 		r.figure(w.metric, times[k][rounds/2], "ns")
 	}
 }

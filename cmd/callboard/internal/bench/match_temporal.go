@@ -4,9 +4,9 @@ import (
 	"context"
 	"fmt"
 	"runtime"
-	"slices"
 	"time"
 
+	"callboard/internal/sorting"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/subscribe"
@@ -78,7 +78,7 @@ func measureTemporal(name, condition string, report func(Result)) error {
 		times[i] = round()
 	}
 	runtime.ReadMemStats(&after)
-	slices.Sort(times[:])
+	sorting.Sort(times[:])
 	report(Result{Case: name, Metric: "reading", Value: times[rounds/2], Unit: "ns"})
 	report(Result{Case: name, Metric: "allocations", Value: float64(after.Mallocs-before.Mallocs) / (rounds * readings), Unit: "1"})
 	return nil

@@ -4,11 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"sync"
 	"time"
 
 	"callboard/bridge/benchtest"
+	"callboard/internal/sorting"
 	"callboard/subscribe/protocol"
 )
 
@@ -152,6 +152,6 @@ func (d *stampDelays) quantile(from time.Duration, q float64) float64 {
 			delays = append(delays, one.delay)
 		}
 	}
-	slices.Sort(delays)
+	sorting.Sort(delays)
 	return delays[int(q*float64(len(delays)-1))].Seconds() * 1e3
 }

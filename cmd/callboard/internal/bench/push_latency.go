@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"callboard/bridge/benchtest"
+	"callboard/internal/sorting"
 	"callboard/internal/tempdir"
 )
 
@@ -80,7 +81,7 @@ func (d *delays) quantile(q float64, read bool) time.Duration {
 	if read {
 		all = d.read
 	}
-	return quantile(slices.Sorted(slices.Values(all)), q)
+	return quantile(sorting.Sorted(slices.Values(all)), q)
 }
 
 // clock is the time that all delays are measured by.

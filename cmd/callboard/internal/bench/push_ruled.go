@@ -4,12 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"callboard/bridge/benchtest"
 	"callboard/bridge/config"
 	"callboard/cmd/callboard/internal/bench/stageload"
+	"callboard/internal/sorting"
 	"callboard/subscribe/protocol"
 )
 
@@ -40,8 +40,8 @@ func runRuled(ctx context.Context, v Values, report func(Result)) error {
 		}
 		without, ratios = append(without, cores[0]), append(ratios, cores[1]/cores[0])
 	}
-	slices.Sort(without)
-	slices.Sort(ratios)
+	sorting.Sort(without)
+	sorting.Sort(ratios)
 	name := fmt.Sprintf("%d robots, %d rules each", v.Int("robots"), len(rules))
 	report(Result{Case: name, Metric: "broker's CPU time without rules", Value: without[1], Unit: "cores"})
 	report(Result{Case: name, Metric: "with rules, over without (median of 3)", Value: ratios[1], Unit: "1"})

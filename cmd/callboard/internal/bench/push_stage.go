@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
 	"callboard/bridge/benchtest"
 	"callboard/cmd/callboard/internal/bench/stageload"
+	"callboard/internal/sorting"
 	"callboard/internal/tempdir"
 )
 
@@ -114,7 +114,7 @@ func (c *stageCase) report(report func(Result)) error {
 	if after.ioCalls > 0 {
 		add("reads and writes per reading", float64(after.ioCalls-c.before.ioCalls)/readings, "1")
 	}
-	slices.Sort(c.delays)
+	sorting.Sort(c.delays)
 	add("last notification p50", quantile(c.delays, 0.5).Seconds()*1e6, "us")
 	add("last notification p90", quantile(c.delays, 0.9).Seconds()*1e6, "us")
 	return nil

@@ -4,10 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"callboard/bridge/benchtest"
+	"callboard/internal/sorting"
 	"callboard/internal/tempdir"
 	"callboard/subscribe/protocol"
 )
@@ -45,7 +45,7 @@ func measureSubscribe(ctx context.Context, v Values, b build, report func(Result
 				took = append(took, time.Since(began))
 			}
 		}
-		if slices.Sort(took); len(took) > 0 {
+		if sorting.Sort(took); len(took) > 0 {
 			name := fmt.Sprintf("%s, near %s subscriptions", b.name, grouped(size))
 			report(Result{Case: name, Metric: "time to add one, p50", Value: quantile(took, 0.5).Seconds() * 1e6, Unit: "us"})
 		}

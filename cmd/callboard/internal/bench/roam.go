@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"callboard/internal/sorting"
 )
 
 // roam measures hand-overs of programs that roam.
@@ -99,9 +101,9 @@ func roamCases(brokers int) []roamCase {
 
 // reportHandOvers reports delays, in milliseconds and in round trips of the path.
 func reportHandOvers(name string, silent, complete []time.Duration, trips []float64, report func(Result)) {
-	slices.Sort(silent)
-	slices.Sort(complete)
-	slices.Sort(trips)
+	sorting.Sort(silent)
+	sorting.Sort(complete)
+	sorting.Sort(trips)
 	for _, q := range []struct {
 		name string
 		q    float64

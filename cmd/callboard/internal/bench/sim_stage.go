@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"callboard/internal/sorting"
 	"callboard/internal/tempdir"
 )
 
@@ -90,7 +91,7 @@ func (m *medians) add(r Result) {
 
 func (m *medians) report(report func(Result)) {
 	for i, r := range m.results {
-		slices.Sort(m.values[i])
+		sorting.Sort(m.values[i])
 		r.Value = quantile(m.values[i], 0.5)
 		report(r)
 	}

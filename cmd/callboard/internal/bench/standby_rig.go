@@ -7,7 +7,6 @@ import (
 	"net"
 	"os/exec"
 	"runtime"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -17,6 +16,7 @@ import (
 	client "callboard/clients/go"
 	"callboard/cmd/callboard/internal/demo/pairprocess"
 	"callboard/internal/deadline"
+	"callboard/internal/sorting"
 	"callboard/internal/tempdir"
 	"callboard/subscribe/protocol"
 )
@@ -217,7 +217,7 @@ func (r *pairRig) report(metric string, value float64, unit string) {
 
 // quantiles sorts times and reports them.
 func (r *pairRig) quantiles(metric string, all []time.Duration) {
-	slices.Sort(all)
+	sorting.Sort(all)
 	r.report(metric+" p50", float64(quantile(all, 0.5))/1e6, "ms")
 	r.report(metric+" p99", float64(quantile(all, 0.99))/1e6, "ms")
 	r.report(metric+" max", float64(quantile(all, 1))/1e6, "ms")

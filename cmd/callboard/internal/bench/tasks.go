@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"callboard/bridge/benchtest"
+	"callboard/internal/sorting"
 	"callboard/internal/tempdir"
 )
 
@@ -254,10 +255,10 @@ func (c taskCase) measure(ctx context.Context, all []namedSystem, rounds int, re
 // the median processor time.
 func median(turns []turn) turn {
 	worst := slices.MinFunc(turns, func(a, b turn) int { return a.right - b.right }).right
-	slices.SortFunc(turns, func(a, b turn) int { return int(a.rate - b.rate) })
+	sorting.SortFunc(turns, func(a, b turn) int { return int(a.rate - b.rate) })
 	m := turns[len(turns)/2]
 	m.right = worst
-	slices.SortFunc(turns, func(a, b turn) int { return int(a.processor - b.processor) })
+	sorting.SortFunc(turns, func(a, b turn) int { return int(a.processor - b.processor) })
 	m.processor = turns[len(turns)/2].processor
 	return m
 }
@@ -285,7 +286,7 @@ func (c taskCase) run(ctx context.Context, s namedSystem, bodies [][]byte) (turn
 			t.right++
 		}
 	}
-	slices.Sort(took)
+	sorting.Sort(took)
 	t.p50, t.p99 = quantile(took, 0.5), quantile(took, 0.99)
 	if t.right == 0 {
 		return t, errors.Join(errs[0], ctx.Err())

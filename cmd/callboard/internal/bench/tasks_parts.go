@@ -5,11 +5,11 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
 	"sync"
 	"time"
 
 	client "callboard/clients/go"
+	"callboard/internal/sorting"
 )
 
 // startTaskSystems starts all systems that can be measured here. stop ends those that
@@ -129,8 +129,8 @@ func measureHang(ctx context.Context, all []namedSystem, rounds int, report func
 				}
 			}
 		}
-		slices.Sort(without)
-		slices.Sort(with)
+		sorting.Sort(without)
+		sorting.Sort(with)
 		name := fmt.Sprintf("%s, %d servers", s.name, hangServers)
 		a, b := quantile(without, 0.5), quantile(with, 0.5)
 		report(Result{Case: name, Metric: "p99", Value: a.Seconds() * 1e3, Unit: "ms"})
@@ -209,6 +209,6 @@ func hangTurn(ctx context.Context, url, queue string, hangs bool) (p99 time.Dura
 		})
 	}
 	asking.Wait()
-	slices.Sort(took)
+	sorting.Sort(took)
 	return quantile(took, 0.99), errors.Join(errs...)
 }

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	callboard "callboard/clients/go"
+	"callboard/internal/sorting"
 	"callboard/sim"
 	"callboard/sim/simdriver"
 
@@ -240,7 +241,7 @@ func islandsOf(ids []string, links []adhocLink) map[string]int {
 			of[l.A], of[l.B] = least, least
 		}
 	}
-	numbers := slices.Sorted(maps.Values(of))
+	numbers := sorting.Sorted(maps.Values(of))
 	numbers = slices.Compact(numbers)
 	for id, n := range of { // iteration order does not matter
 		of[id] = slices.Index(numbers, n)
@@ -266,7 +267,7 @@ func (f *field) meet() {
 		}
 		parts[now][was] = append(parts[now][was], id)
 	}
-	for _, now := range slices.Sorted(maps.Keys(parts)) {
+	for _, now := range sorting.Keys(parts) {
 		if all := slices.Collect(maps.Values(parts[now])); len(all) > 1 {
 			least := slices.MinFunc(all, func(a, b []string) int { return len(a) - len(b) })
 			f.meetings = slices.Insert(f.meetings, 0, meeting{With: least, at: time.Now()})
@@ -297,7 +298,7 @@ func (f *field) stats() fieldStats {
 			}
 		}
 	}
-	slices.SortStableFunc(t.Waiting, func(a, b waits) int { return int(math.Copysign(1, b.Since-a.Since)) })
+	sorting.SortStableFunc(t.Waiting, func(a, b waits) int { return int(math.Copysign(1, b.Since-a.Since)) })
 	t.Waiting = t.Waiting[:min(len(t.Waiting), 200)]
 	return t
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	callboard "callboard/clients/go"
+	"callboard/internal/sorting"
 )
 
 const (
@@ -165,7 +166,7 @@ func (t *tally) add(f func(*Totals)) {
 func (t *tally) stats() Stats {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	sorted := slices.Sorted(slices.Values(t.delays))
+	sorted := sorting.Sorted(slices.Values(t.delays))
 	return Stats{
 		Totals: t.totals, Seconds: time.Since(t.began).Seconds(), Recent: append([]Handover{}, t.recent...), Guides: maps.Clone(t.guides),
 		P50: percentile(sorted, 0.50).Seconds(), P99: percentile(sorted, 0.99).Seconds(),

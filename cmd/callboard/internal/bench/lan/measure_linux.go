@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"callboard/bridge/benchtest"
+	"callboard/internal/sorting"
 
 	"golang.org/x/sys/unix"
 )
@@ -81,7 +82,7 @@ func Measure(ctx context.Context, system System, load Load, command ...string) (
 		}
 		f.add(p.deliveries, load.Slow, load.Stall == 0 || i+1 < load.Members)
 	}
-	slices.Sort(f.Delays)
+	sorting.Sort(f.Delays)
 	err := ctx.Err()
 	stop()
 	f.Wire = r.wire

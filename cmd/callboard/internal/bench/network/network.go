@@ -17,6 +17,7 @@ import (
 
 	"callboard/bridge/benchtest"
 	"callboard/bridge/config"
+	"callboard/internal/sorting"
 )
 
 // Config says what network to run.
@@ -160,7 +161,7 @@ func (n *Network) Links() [][2]int {
 	for l := range n.proxies {
 		all = append(all, l)
 	}
-	slices.SortFunc(all, func(l, m [2]int) int { return slices.Compare(l[:], m[:]) })
+	sorting.SortFunc(all, func(l, m [2]int) int { return slices.Compare(l[:], m[:]) })
 	return all
 }
 

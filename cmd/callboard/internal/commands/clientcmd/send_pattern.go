@@ -5,13 +5,13 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
 	"callboard/cmd/callboard/internal/commands/cmdclient"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/internal/phrase"
 	"callboard/internal/safetext"
+	"callboard/internal/sorting"
 	"callboard/subscribe/protocol"
 )
 
@@ -24,7 +24,7 @@ func printPatternResult(env *cmdutil.Env, text json.RawMessage, asJSON bool) err
 	if asJSON {
 		fmt.Fprintln(env.Stdout, string(text))
 	}
-	slices.SortFunc(result.Robots, func(a, b protocol.RobotResult) int { return phrase.Compare(a.Robot, b.Robot) })
+	sorting.SortFunc(result.Robots, func(a, b protocol.RobotResult) int { return phrase.Compare(a.Robot, b.Robot) })
 	failed := 0
 	for _, r := range result.Robots {
 		outcome := describeSuccess(r)

@@ -7,6 +7,7 @@ import (
 
 	callboard "callboard/clients/go"
 	"callboard/internal/phrase"
+	"callboard/internal/sorting"
 	"callboard/subscribe/protocol"
 )
 
@@ -49,7 +50,7 @@ func blindChanges(before, now []callboard.BlindCause) (lines []string) {
 
 // someRobots names the first few of count robots.
 func someRobots(names []string, count int) string {
-	names = slices.SortedFunc(slices.Values(names), phrase.Compare)[:min(len(names), 5)]
+	names = sorting.SortedFunc(slices.Values(names), phrase.Compare)[:min(len(names), 5)]
 	if count > len(names) {
 		return fmt.Sprintf("%s and %d more", strings.Join(names, ", "), count-len(names))
 	}

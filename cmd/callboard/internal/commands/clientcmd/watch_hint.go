@@ -14,6 +14,7 @@ import (
 	"callboard/cmd/callboard/internal/commands/cmdclient"
 	"callboard/internal/phrase"
 	"callboard/internal/safetext"
+	"callboard/internal/sorting"
 	"callboard/player"
 )
 
@@ -61,7 +62,7 @@ func robotHints(robots []node.Robot, condition string) (lines []string) {
 		alike[has] = append(alike[has], r.Robot.Robot)
 	}
 	for has, names := range alike {
-		slices.SortFunc(names, phrase.Compare)
+		sorting.SortFunc(names, phrase.Compare)
 		have := "has"
 		if n := len(names); n > 1 {
 			have = "have"
@@ -71,7 +72,7 @@ func robotHints(robots []node.Robot, condition string) (lines []string) {
 		}
 		lines = append(lines, strings.Join(names, " ")+" "+have+" "+has)
 	}
-	slices.SortFunc(lines, phrase.Compare)
+	sorting.SortFunc(lines, phrase.Compare)
 	if n := len(lines); n > maxLines {
 		lines = append(lines[:maxLines-1], fmt.Sprintf("%d more kinds of robots; callboard status lists all", n-maxLines+1))
 	}

@@ -9,6 +9,7 @@ import (
 
 	"callboard/bridge/node"
 	callboard "callboard/clients/go"
+	"callboard/internal/sorting"
 	"callboard/subscribe"
 )
 
@@ -35,7 +36,7 @@ func RobotNames(robots []node.Robot) []string {
 	for _, r := range robots {
 		names = append(names, r.Robot.Robot)
 	}
-	slices.Sort(names)
+	sorting.Sort(names)
 	return slices.Compact(names)
 }
 

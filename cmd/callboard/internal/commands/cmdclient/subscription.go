@@ -14,6 +14,7 @@ import (
 	callboard "callboard/clients/go"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/internal/phrase"
+	"callboard/internal/sorting"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 
@@ -159,7 +160,7 @@ func PatternHint(robots []node.Robot, patterns []string) string {
 	if strings.Contains(asked, ",") {
 		return fmt.Sprintf("--robot %s matches no robot; for several robots, repeat --robot", asked)
 	}
-	slices.SortFunc(names, phrase.Compare)
+	sorting.SortFunc(names, phrase.Compare)
 	if len(names) > maxNames {
 		names = append(names[:maxNames], "…")
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"callboard/cmd/callboard/internal/commands/cmdutil"
+	"callboard/internal/sorting"
 
 	"github.com/urfave/cli/v2"
 )
@@ -36,7 +37,7 @@ func (t flagTable) names() []string {
 			names = append(names, name)
 		}
 	}
-	slices.Sort(names)
+	sorting.Sort(names)
 	return names
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"callboard/internal/phrase"
 	"callboard/internal/safetext"
+	"callboard/internal/sorting"
 )
 
 // Table is rows of cells under headings.
@@ -26,7 +27,7 @@ func (t *Table) Add(cells ...string) { t.Rows = append(t.Rows, cells) }
 
 // Sort sorts the rows by their cells, r2 before r10.
 func (t *Table) Sort() {
-	slices.SortStableFunc(t.Rows, func(a, b []string) int { return slices.CompareFunc(a, b, phrase.Compare) })
+	sorting.SortStableFunc(t.Rows, func(a, b []string) int { return slices.CompareFunc(a, b, phrase.Compare) })
 }
 
 // Lines prints a line for each row, for programs: a word for what it is, the
@@ -151,7 +152,7 @@ func (t *Table) emptyFirst() []int {
 		return !slices.ContainsFunc(t.Rows, func(row []string) bool { return row[i] != "-" })
 	}
 	order := slices.Clone(t.Spare)
-	slices.SortStableFunc(order, func(i, j int) int {
+	sorting.SortStableFunc(order, func(i, j int) int {
 		switch {
 		case empty(i) == empty(j):
 			return 0

@@ -3,12 +3,12 @@ package helpcmd
 import (
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
 	"callboard/cmd/callboard/internal/commands/cmdline"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
+	"callboard/internal/sorting"
 	"callboard/worlds"
 
 	"github.com/urfave/cli/v2"
@@ -76,7 +76,7 @@ complete -c callboard -f -a '(__callboard_complete)'
 
 // Completion returns the completion command.
 func (h *Help) Completion() cmdutil.Command {
-	shells := slices.Sorted(maps.Keys(completions))
+	shells := sorting.Keys(completions)
 	return cmdutil.Command{
 		Name: "completion", Summary: "print a completion script for bash, zsh or fish", Args: "bash|zsh|fish",
 		About: `Prints a shell script that completes commands, flags, some flag values and file

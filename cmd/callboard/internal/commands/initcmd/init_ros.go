@@ -12,6 +12,7 @@ import (
 	"callboard/cmd/callboard/internal/commands/cmdconfig"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/internal/safetext"
+	"callboard/internal/sorting"
 )
 
 // addBridge asks a bridge what it offers, and takes it into the plan.
@@ -43,7 +44,7 @@ func (l *plan) addBridge(ctx context.Context, table config.ROS, dial cmdutil.Dia
 		isSettled := func(text string) bool { return strings.Contains(text, "set namespace =") } // by the key below
 		warnings = append(warnings, slices.DeleteFunc(report.Warnings, isSettled)...)
 	}
-	slices.Sort(warnings)
+	sorting.Sort(warnings)
 	for _, text := range slices.Compact(warnings) {
 		note("Warning: %s", text)
 	}

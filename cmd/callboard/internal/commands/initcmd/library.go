@@ -4,9 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io/fs"
-	"maps"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"callboard/clients/cpp"
@@ -16,6 +14,7 @@ import (
 	"callboard/cmd/callboard/internal/commands/initcmd/golibrary"
 	"callboard/internal/newfiles"
 	"callboard/internal/problem"
+	"callboard/internal/sorting"
 
 	"github.com/urfave/cli/v2"
 )
@@ -69,7 +68,7 @@ and writes nothing. To upgrade, delete the folder first.`,
 		},
 		Words: func(before []string) []string {
 			if len(before) == 0 {
-				return slices.Sorted(maps.Keys(clientLibraries))
+				return sorting.Keys(clientLibraries)
 			}
 			return nil
 		},

@@ -8,7 +8,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -20,6 +19,7 @@ import (
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/internal/deadline"
+	"callboard/internal/sorting"
 
 	"github.com/urfave/cli/v2"
 )
@@ -345,7 +345,7 @@ func changedServers(before, now []pool.Server) (changed []pool.Server) {
 		}
 		delete(left, s.Address)
 	}
-	for _, address := range slices.Sorted(maps.Keys(left)) {
+	for _, address := range sorting.Keys(left) {
 		changed = append(changed, pool.Server{Address: address, Robots: left[address].Robots, State: "removed"})
 	}
 	return changed

@@ -9,16 +9,15 @@ import (
 	"fmt"
 	"io"
 	"iter"
-	"maps"
 	"math"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 	"unicode/utf8"
 
 	callboard "callboard/clients/go"
 	"callboard/internal/charset"
+	"callboard/internal/sorting"
 	"callboard/subscribe/protocol"
 )
 
@@ -84,7 +83,7 @@ func parseLine(text []byte, r callboard.Reading) (callboard.Reading, error) {
 	if err != nil {
 		return r, err
 	}
-	for _, name := range slices.Sorted(maps.Keys(outer)) {
+	for _, name := range sorting.Keys(outer) {
 		switch name {
 		case "reading", "op", "id", "source", "seq", "skipped", "subscriptions": // as in watch --json
 		default:

@@ -14,6 +14,7 @@ import (
 	"callboard/cmd/callboard/internal/experiments/experiment"
 	"callboard/internal/phrase"
 	"callboard/internal/safetext"
+	"callboard/internal/sorting"
 	"callboard/subscribe"
 
 	"github.com/urfave/cli/v2"
@@ -212,7 +213,7 @@ func (q *querier) identifyRun() (recordedRun, map[string]reportedMotion) {
 		}
 		return identity, motions
 	}
-	for _, robot := range slices.Sorted(maps.Keys(q.measures.motions)) {
+	for _, robot := range sorting.Keys(q.measures.motions) {
 		reported := q.measures.motions[robot]
 		if reported.started {
 			motions[robot] = *reported

@@ -7,6 +7,7 @@ import (
 
 	"callboard/bridge/recording"
 	"callboard/cmd/callboard/internal/experiments/experiment"
+	"callboard/internal/sorting"
 )
 
 // fileParameters are the values of --vary that a recording keeps.
@@ -52,7 +53,7 @@ func (s storedParameters) names() []string {
 
 // sortParameters returns the names of parameters, the team first.
 func sortParameters(parameters map[string]any) []string {
-	names := slices.Sorted(maps.Keys(parameters))
+	names := sorting.Keys(parameters)
 	if i := slices.Index(names, experiment.TeamParameter); i > 0 {
 		names = slices.Insert(slices.Delete(names, i, i+1), 0, experiment.TeamParameter)
 	}
@@ -85,7 +86,7 @@ func (q *querier) parametersOf(world string) map[string]any {
 			values[name] = value
 		}
 	}
-	for _, name := range slices.Sorted(maps.Keys(disputed)) {
+	for _, name := range sorting.Keys(disputed) {
 		delete(values, name)
 		q.warn(fmt.Sprintf("the files disagree on %s in world %s, so it is left out; add --per-file", name, world))
 	}

@@ -2,12 +2,12 @@ package recordingcmd
 
 import (
 	"context"
-	"maps"
 	"slices"
 
 	"callboard/cmd/callboard/internal/commands/cmdconfig"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/cmd/callboard/internal/scenarios/setup"
+	"callboard/internal/sorting"
 )
 
 // warnOfSetup prints the warnings about the set-up of the current run.
@@ -15,7 +15,7 @@ func (q *querier) warnOfSetup(ctx context.Context, recordings []scenario.Recordi
 	facts := setup.Facts{Config: q.scenario.Config}
 	for _, sub := range q.asked {
 		facts.Conditions = append(facts.Conditions, setup.Condition{Label: "condition", Text: sub.Condition})
-		for _, name := range slices.Sorted(maps.Keys(sub.Select)) {
+		for _, name := range sorting.Keys(sub.Select) {
 			facts.Conditions = append(facts.Conditions, setup.Condition{Label: "--select " + name, Text: sub.Select[name]})
 		}
 	}

@@ -3,7 +3,6 @@ package recordingcmd
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -15,6 +14,7 @@ import (
 	"callboard/cmd/callboard/internal/scenarios/check"
 	"callboard/internal/phrase"
 	"callboard/internal/problem"
+	"callboard/internal/sorting"
 	"callboard/subscribe"
 	"callboard/subscribe/view"
 )
@@ -130,7 +130,7 @@ func (q *querier) tell(r *search.Result) {
 	for _, robot := range r.Robots {
 		tested += robot.Readings
 		outOfRange += robot.OutOfRange
-		for _, why := range slices.Sorted(maps.Keys(robot.Skipped)) {
+		for _, why := range sorting.Keys(robot.Skipped) {
 			if why == "no_geometry" || why == "no_configuration" {
 				note("%s: %s produced no reading: the device's %s had not been recorded yet", robot.Robot, phrase.Plural(int(robot.Skipped[why]), "message"), strings.TrimPrefix(why, "no_"))
 			} else if why == view.BadPayload.String() {

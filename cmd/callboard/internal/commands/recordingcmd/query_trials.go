@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -16,6 +15,7 @@ import (
 	"callboard/cmd/callboard/internal/recordings/timepoint"
 	"callboard/internal/problem"
 	"callboard/internal/safetext"
+	"callboard/internal/sorting"
 	"callboard/subscribe"
 )
 
@@ -59,7 +59,7 @@ func differingLiveNumbers(trials []runs.Run) string {
 		}
 	}
 	var lists []string
-	for _, world := range slices.Sorted(maps.Keys(byWorld)) {
+	for _, world := range sorting.Keys(byWorld) {
 		if !differs[world] || slices.Max(byWorld[world]) == 0 {
 			continue
 		}
@@ -117,7 +117,7 @@ func (q *querier) warnOfLeadIns(ctx context.Context, rules []judge.Result) error
 
 // noteLeadIns reports the time before a trial that belongs to none.
 func noteLeadIns(env *cmdutil.Env, prefix string, trial runs.Run) {
-	for _, world := range slices.Sorted(maps.Keys(trial.LeadIns)) {
+	for _, world := range sorting.Keys(trial.LeadIns) {
 		span := trial.LeadIns[world]
 		reset := "the first reset"
 		if len(trial.Spans) > 1 {

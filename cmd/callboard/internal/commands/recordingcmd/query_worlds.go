@@ -8,6 +8,7 @@ import (
 	"callboard/bridge/recording/search"
 	"callboard/bridge/robots/judge"
 	"callboard/internal/phrase"
+	"callboard/internal/sorting"
 )
 
 // judgedPart is the result of the robots that share a verdict: those of a run, or with --per-world,
@@ -30,7 +31,7 @@ func (q *querier) judgedParts(s *search.Search, whole *search.Result) (parts []j
 		tallies[tally.Robot] = tally
 	}
 	verdicts := q.query.WorldVerdicts(robots, q.query.End(whole.Last))
-	for _, world := range slices.SortedFunc(maps.Keys(verdicts), phrase.Compare) {
+	for _, world := range sorting.SortedFunc(maps.Keys(verdicts), phrase.Compare) {
 		result := *whole
 		result.Verdict = verdicts[world]
 		result.Robots = nil

@@ -17,6 +17,7 @@ import (
 	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/cmd/callboard/internal/scenarios/worldmap"
 	"callboard/internal/phrase"
+	"callboard/internal/sorting"
 
 	"github.com/urfave/cli/v2"
 )
@@ -185,7 +186,7 @@ func addresses(servers []recorder.Server) string {
 	for _, s := range servers {
 		all = append(all, s.Address)
 	}
-	slices.Sort(all)
+	sorting.Sort(all)
 	return strings.Join(slices.Compact(all), ", ")
 }
 

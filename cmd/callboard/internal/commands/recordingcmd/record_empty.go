@@ -14,6 +14,7 @@ import (
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/internal/phrase"
 	"callboard/internal/safetext"
+	"callboard/internal/sorting"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 
@@ -118,7 +119,7 @@ func deviceHint(robots []node.Robot, patterns []string) string {
 			addresses = append(addresses, fmt.Sprintf("%s:%d", d.Interface, d.Index))
 		}
 	}
-	slices.SortFunc(addresses, phrase.Compare)
+	sorting.SortFunc(addresses, phrase.Compare)
 	known := cmdutil.Dash(strings.Join(slices.Compact(addresses), ", "))
 	return fmt.Sprintf("--device %s matches no device; the devices are %s", strings.Join(patterns, " "), known)
 }

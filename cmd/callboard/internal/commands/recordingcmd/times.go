@@ -3,7 +3,6 @@ package recordingcmd
 import (
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"sync"
@@ -15,6 +14,7 @@ import (
 	"callboard/cmd/callboard/internal/recordings/runs"
 	"callboard/cmd/callboard/internal/recordings/timepoint"
 	"callboard/cmd/callboard/internal/recordings/viewer"
+	"callboard/internal/sorting"
 )
 
 // findTrials returns the trials of some recordings. It reads them at its first call.
@@ -48,7 +48,7 @@ func (find findTrials) resolve(bounds ...timepoint.Bound) ([]replay.Point, strin
 func clockSpans(trials []runs.Run) (spans []timepoint.Span) {
 	latest := map[string]int{} // index in spans, by world
 	add := func(byWorld recording.Spans) {
-		for _, world := range slices.Sorted(maps.Keys(byWorld)) {
+		for _, world := range sorting.Keys(byWorld) {
 			span := byWorld[world]
 			if i, isKnown := latest[world]; isKnown && span.IsByReset && span.First >= spans[i].Last {
 				spans[i].Last = span.Last

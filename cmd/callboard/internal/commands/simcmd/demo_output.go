@@ -3,8 +3,6 @@ package simcmd
 import (
 	"context"
 	"fmt"
-	"maps"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -16,6 +14,7 @@ import (
 	"callboard/internal/phrase"
 	"callboard/internal/problem"
 	"callboard/internal/safetext"
+	"callboard/internal/sorting"
 )
 
 // firstWatch is the command to try first. In most worlds, robots seldom come much nearer to an obstacle.
@@ -70,7 +69,7 @@ func (d *demoRun) suggest(flags string) {
 		return
 	}
 	env := d.env
-	env.Say(env.Stderr, "This world has the zones %s. More conditions to try:", strings.Join(slices.Sorted(maps.Keys(d.bundle.Zones)), ", "))
+	env.Say(env.Stderr, "This world has the zones %s. More conditions to try:", strings.Join(sorting.Keys(d.bundle.Zones), ", "))
 	for _, e := range d.bundle.Examples {
 		env.Say(env.Stderr, "# %s", e.Title)
 		env.Say(env.Stdout, "%s watch %s --trigger rising%s", problem.ShellWord(env.CommandName()), problem.ShellWord(e.Condition), flags)

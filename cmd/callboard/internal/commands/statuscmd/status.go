@@ -18,6 +18,7 @@ import (
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/internal/phrase"
 	"callboard/internal/safetext"
+	"callboard/internal/sorting"
 	"callboard/subscribe/protocol"
 
 	"github.com/urfave/cli/v2"
@@ -336,7 +337,7 @@ func printParts(env *cmdutil.Env, parts []part, s sums, show shown) {
 		}
 	}
 	if len(left) > 0 {
-		slices.Sort(left)
+		sorting.Sort(left)
 		text := "No room for " + strings.ToLower(strings.Join(slices.Compact(left), ", ")) + "; use a wider terminal or --json to see everything."
 		fmt.Fprintf(safetext.Raw(env.Stdout), "\n%s\n", style.Dim(env.Wrapped(text)))
 	}

@@ -9,6 +9,7 @@ import (
 	"callboard/bridge/node"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/internal/phrase"
+	"callboard/internal/sorting"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/view"
 )
@@ -33,7 +34,7 @@ func warningTable(brokers []node.Broker, robots []node.Robot) cmdutil.Table {
 		}
 	}
 	if len(slices.Compact(holders)) > 1 {
-		slices.Sort(choices)
+		sorting.Sort(choices)
 		t.Add("registry", "the brokers disagree, so robots are missing ("+strings.Join(choices, ", ")+"); set the same registry.broker on all")
 	}
 	for _, b := range brokers {

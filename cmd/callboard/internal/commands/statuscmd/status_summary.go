@@ -10,6 +10,7 @@ import (
 	"callboard/bridge/robots"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/internal/phrase"
+	"callboard/internal/sorting"
 	"callboard/subscribe/protocol"
 )
 
@@ -89,7 +90,7 @@ func problemTable(n network) cmdutil.Table {
 
 // listFirst names the first most of some names, or all if most is 0.
 func listFirst(names []string, most int) string {
-	slices.SortFunc(names, phrase.Compare)
+	sorting.SortFunc(names, phrase.Compare)
 	if most == 0 || len(names) <= most {
 		return strings.Join(names, ",")
 	}

@@ -11,6 +11,7 @@ import (
 	"callboard/bridge/node"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/internal/phrase"
+	"callboard/internal/sorting"
 	"callboard/player"
 	"callboard/subscribe/protocol"
 )
@@ -249,7 +250,7 @@ func poseTable(robots []node.Robot) cmdutil.Table {
 		if source == player.SourceOdometry.String() {
 			frame = "odometry only"
 		}
-		slices.SortFunc(list, phrase.Compare)
+		sorting.SortFunc(list, phrase.Compare)
 		t.Add(source, frame, strings.Join(list, " "))
 	}
 	t.Sort()

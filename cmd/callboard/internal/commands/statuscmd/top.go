@@ -14,6 +14,7 @@ import (
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/internal/phrase"
 	"callboard/internal/safetext"
+	"callboard/internal/sorting"
 
 	"github.com/urfave/cli/v2"
 )
@@ -156,7 +157,7 @@ func (c *counts) since(before *counts) load {
 		l.Robots = append(l.Robots, robotLoad{name, r.Broker, state,
 			rate(r.Readings, readings, known && !r.Refused, robotSeconds), rate(r.Matched, before.matched[name], known && !r.Refused, robotSeconds), r.Lost})
 	}
-	slices.SortFunc(l.Robots, func(a, b robotLoad) int {
+	sorting.SortFunc(l.Robots, func(a, b robotLoad) int {
 		return cmp.Or(cmp.Compare(number(b.Readings), number(a.Readings)), phrase.Compare(a.Robot, b.Robot), phrase.Compare(a.Broker, b.Broker))
 	})
 	for k, now := range c.clients {
@@ -175,13 +176,13 @@ func (c *counts) since(before *counts) load {
 		}
 		l.Clients = append(l.Clients, one)
 	}
-	slices.SortFunc(l.Clients, func(a, b clientLoad) int {
+	sorting.SortFunc(l.Clients, func(a, b clientLoad) int {
 		return cmp.Or(cmp.Compare(b.Behind, a.Behind), cmp.Compare(number(b.Notifications), number(a.Notifications)), phrase.Compare(a.Client, b.Client), phrase.Compare(a.Broker, b.Broker))
 	})
 	for _, s := range c.network.subscriptions {
 		l.Subscriptions = append(l.Subscriptions, subscriptionLoad{s.Client, s.ID, s.Condition, s.Matching, c.network.covers(s)})
 	}
-	slices.SortFunc(l.Subscriptions, func(a, b subscriptionLoad) int {
+	sorting.SortFunc(l.Subscriptions, func(a, b subscriptionLoad) int {
 		return cmp.Or(phrase.Compare(a.Client, b.Client), phrase.Compare(a.ID, b.ID))
 	})
 	for _, b := range c.network.brokers {

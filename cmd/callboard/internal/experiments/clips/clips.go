@@ -17,6 +17,7 @@ import (
 	"callboard/bridge/robots/core"
 	"callboard/bridge/robots/judge"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
+	"callboard/internal/sorting"
 	"callboard/player"
 	"callboard/subscribe/view"
 )
@@ -135,7 +136,7 @@ func (r *Run) End() (written []File, problems []string) {
 	for _, one := range r.robots {
 		one.cutter.Close(clip.Finished)
 	}
-	slices.SortFunc(r.written, func(a, b File) int { return cmp.Or(cmp.Compare(a.Time, b.Time), cmp.Compare(a.File, b.File)) })
+	sorting.SortFunc(r.written, func(a, b File) int { return cmp.Or(cmp.Compare(a.Time, b.Time), cmp.Compare(a.File, b.File)) })
 	return r.written, r.problems
 }
 

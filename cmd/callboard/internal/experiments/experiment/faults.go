@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"callboard/cmd/callboard/internal/experiments/fault"
+	"callboard/internal/sorting"
 	"callboard/player"
 	"callboard/sim"
 	"callboard/sim/simdriver"
@@ -59,7 +60,7 @@ func checkFault(f fault.Fault, stepper *simdriver.Stepper) error {
 	if f.Kind == fault.Invalid {
 		wanted = "device with ranges or coordinates"
 	}
-	slices.Sort(candidates)
+	sorting.Sort(candidates)
 	return fmt.Errorf("--fault %q matches no %s; expected one of %s", f, wanted, strings.Join(slices.Compact(candidates), ", "))
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"callboard/bridge/robots/judge"
 	"callboard/internal/phrase"
+	"callboard/internal/sorting"
 	"callboard/subscribe"
 )
 
@@ -104,7 +105,7 @@ func NewRobotResult(v judge.RobotVerdict, rules []judge.Result) RobotResult {
 
 // SortRobots sorts results by name, r2 before r10.
 func SortRobots(all []RobotResult) {
-	slices.SortFunc(all, func(a, b RobotResult) int { return phrase.Compare(a.Robot, b.Robot) })
+	sorting.SortFunc(all, func(a, b RobotResult) int { return phrase.Compare(a.Robot, b.Robot) })
 }
 
 // Cells returns the robot's columns for the measures and rules of its run.

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"callboard/internal/sorting"
 )
 
 const maxSeeds = 1_000_000
@@ -29,6 +31,6 @@ func ParseSeeds(text string) ([]uint64, error) {
 			seeds = append(seeds, first+i)
 		}
 	}
-	slices.Sort(seeds)
+	sorting.Sort(seeds)
 	return slices.Compact(seeds), nil
 }

@@ -7,12 +7,12 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"slices"
 	"sync"
 	"sync/atomic"
 
 	"callboard/bridge/extensions/clip/folder"
 	"callboard/cmd/callboard/internal/experiments/clips"
+	"callboard/internal/sorting"
 )
 
 // Sweep runs every combination of a Config on every seed. One pool of workers serves all
@@ -231,7 +231,7 @@ func (s *Sweep) deliverInOrder(finished <-chan job, deliver func(job)) {
 			next++
 		}
 	}
-	for _, index := range slices.Sorted(maps.Keys(early)) {
+	for _, index := range sorting.Keys(early) {
 		j := early[index]
 		var deleted int
 		j.result.Clips, deleted = clips.Kept(j.result.Clips)

@@ -9,6 +9,7 @@ import (
 	"callboard/bridge/config"
 	"callboard/bridge/robots/core"
 	"callboard/bridge/robots/judge"
+	"callboard/internal/sorting"
 )
 
 // Why a limit applies.
@@ -142,7 +143,7 @@ func (r *Report) Events() []Interval {
 		all = append(all, Interval{Robot: l.Robot, From: l.Time, To: l.Time, State: Latched})
 	}
 	all = append(all, r.Intervals...)
-	slices.SortStableFunc(all, func(a, b Interval) int { return cmp.Compare(a.From, b.From) })
+	sorting.SortStableFunc(all, func(a, b Interval) int { return cmp.Compare(a.From, b.From) })
 	return all
 }
 
@@ -163,8 +164,8 @@ func NewReport(rule int, all []*Robot) *Report {
 			report.Exceeded = append(report.Exceeded, r.name)
 		}
 	}
-	slices.SortFunc(report.Latches, func(a, b Latch) int { return cmp.Or(cmp.Compare(a.Time, b.Time), cmp.Compare(a.Robot, b.Robot)) })
-	slices.SortStableFunc(report.Intervals, func(a, b Interval) int { return cmp.Or(cmp.Compare(a.From, b.From), cmp.Compare(a.Robot, b.Robot)) })
+	sorting.SortFunc(report.Latches, func(a, b Latch) int { return cmp.Or(cmp.Compare(a.Time, b.Time), cmp.Compare(a.Robot, b.Robot)) })
+	sorting.SortStableFunc(report.Intervals, func(a, b Interval) int { return cmp.Or(cmp.Compare(a.From, b.From), cmp.Compare(a.Robot, b.Robot)) })
 	for _, i := range report.Intervals {
 		if i.State == Held {
 			report.Add(Report{Count: 1, Seconds: i.Duration()})

@@ -2,10 +2,10 @@ package lockstep
 
 import (
 	"cmp"
-	"slices"
 
 	"callboard/bridge/node"
 	"callboard/bridge/robots"
+	"callboard/internal/sorting"
 	"callboard/subscribe/protocol"
 )
 
@@ -34,7 +34,7 @@ func (c *Controller) list(what string) any {
 				})
 			}
 		}
-		slices.SortStableFunc(all, func(a, b node.Subscription) int { return cmp.Compare(a.Client, b.Client) })
+		sorting.SortStableFunc(all, func(a, b node.Subscription) int { return cmp.Compare(a.Client, b.Client) })
 		return all
 	}
 	return []protocol.BrokerURL{{ID: source, URL: c.endpoint.url}}

@@ -11,6 +11,7 @@ import (
 
 	"callboard/bridge/config"
 	"callboard/bridge/robots"
+	"callboard/internal/sorting"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/server"
@@ -65,7 +66,7 @@ func portOf(l net.Listener) int { return l.Addr().(*net.TCPAddr).Port }
 // openPorts listens on the ports, those with robots first, and assigns each to a program.
 func (p *Programs) openPorts() error {
 	ports := p.newPorts()
-	slices.SortFunc(ports, func(a, b *port) int { return cmp.Or(min(len(b.robots), 1)-min(len(a.robots), 1), a.number-b.number) })
+	sorting.SortFunc(ports, func(a, b *port) int { return cmp.Or(min(len(b.robots), 1)-min(len(a.robots), 1), a.number-b.number) })
 	if p.config.EachRobot && len(ports[0].robots) == 0 {
 		return errors.New("--each-robot: the Player configuration serves no position2d")
 	}

@@ -7,10 +7,9 @@ import (
 	"image/color"
 	"image/draw"
 	"image/png"
-	"maps"
 	"math"
-	"slices"
 
+	"callboard/internal/sorting"
 	"callboard/sim"
 
 	"golang.org/x/image/font"
@@ -39,7 +38,7 @@ func Overview(w *sim.World, zones map[string][][2]float64) ([]byte, error) {
 	}
 	c.grid()
 	c = c.withAxes()
-	for _, name := range slices.Sorted(maps.Keys(zones)) {
+	for _, name := range sorting.Keys(zones) {
 		c.zone(name, zones[name])
 	}
 	c.world(w)

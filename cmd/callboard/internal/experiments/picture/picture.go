@@ -11,6 +11,7 @@ import (
 	"os"
 	"slices"
 
+	"callboard/internal/sorting"
 	"callboard/sim"
 )
 
@@ -187,7 +188,7 @@ func (c *canvas) fillPixels(polygons [][][2]float64, ink color.NRGBA) {
 					crossings = append(crossings, e.x+(y-e.y0)*e.slope)
 				}
 			}
-			slices.Sort(crossings)
+			sorting.Sort(crossings)
 			for i := 0; i+1 < len(crossings); i += 2 {
 				span(cover, crossings[i], crossings[i+1])
 			}

@@ -10,6 +10,7 @@ import (
 
 	"callboard/bridge/recording"
 	callboard "callboard/clients/go"
+	"callboard/internal/sorting"
 	"callboard/player"
 	"callboard/player/iface"
 )
@@ -74,7 +75,7 @@ func (b *brokerSource) recordCurrentEvents(r *brokerRobot, now float64) {
 
 func customData(fields map[string]any) *iface.CustomData {
 	data := &iface.CustomData{}
-	for _, name := range slices.Sorted(maps.Keys(fields)) {
+	for _, name := range sorting.Keys(fields) {
 		if !iface.ValidCustomName(name) { // the time or the index
 			continue
 		}

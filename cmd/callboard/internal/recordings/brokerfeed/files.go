@@ -18,6 +18,7 @@ import (
 	callboard "callboard/clients/go"
 	"callboard/cmd/callboard/internal/brokerapi"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
+	"callboard/internal/sorting"
 	"callboard/subscribe"
 )
 
@@ -126,7 +127,7 @@ func selectedWorlds(robots []placedRobot, patterns []string) (worlds []string) {
 			worlds = append(worlds, r.World)
 		}
 	}
-	slices.Sort(worlds)
+	sorting.Sort(worlds)
 	return slices.Compact(worlds)
 }
 

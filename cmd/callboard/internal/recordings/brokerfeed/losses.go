@@ -1,12 +1,12 @@
 package brokerfeed
 
 import (
-	"maps"
 	"slices"
 	"time"
 
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/recording"
+	"callboard/internal/sorting"
 	"callboard/subscribe"
 )
 
@@ -18,7 +18,7 @@ func brokerOf(source string) string {
 
 // selectedRobots returns the known robots that the recording is to have, by name.
 func (b *brokerSource) selectedRobots() (selected []*brokerRobot) {
-	for _, name := range slices.Sorted(maps.Keys(b.robots)) {
+	for _, name := range sorting.Keys(b.robots) {
 		if subscribe.MatchesAny(b.asked[0].Robots, name) {
 			selected = append(selected, b.robots[name])
 		}

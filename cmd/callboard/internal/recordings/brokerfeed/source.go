@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"log/slog"
-	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -16,6 +15,7 @@ import (
 	"callboard/bridge/node"
 	"callboard/bridge/recording"
 	callboard "callboard/clients/go"
+	"callboard/internal/sorting"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/subscribe"
@@ -72,7 +72,7 @@ func (b *brokerSource) run(ctx context.Context) error {
 		return err
 	}
 	// The broker does not announce robots that were up before it knew of the subscription.
-	for _, name := range slices.Sorted(maps.Keys(b.robots)) {
+	for _, name := range sorting.Keys(b.robots) {
 		if r := b.robots[name]; r.state == protocol.RobotUp && subscribe.MatchesAny(b.asked[0].Robots, name) {
 			b.begin(r)
 		}
@@ -245,7 +245,7 @@ func (b *brokerSource) begin(r *brokerRobot) {
 	for _, d := range r.devices {
 		up.Devices = append(up.Devices, d)
 	}
-	slices.SortFunc(up.Devices, func(a, b *player.Device) int {
+	sorting.SortFunc(up.Devices, func(a, b *player.Device) int {
 		return int(a.Interf)<<16 + int(a.Index) - int(b.Interf)<<16 - int(b.Index)
 	})
 	r.up = true

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"callboard/internal/phrase"
+	"callboard/internal/sorting"
 
 	"gonum.org/v1/plot"
 	"gonum.org/v1/plot/font"
@@ -81,7 +82,7 @@ func newCanvas(width, height vg.Length, svg bool) vg.CanvasWriterTo {
 
 // draw draws the picture as PNG, or as SVG.
 func (d *Chart) draw(out io.Writer, svg bool) error {
-	slices.SortFunc(d.robots, func(a, b *drawnRobot) int {
+	sorting.SortFunc(d.robots, func(a, b *drawnRobot) int {
 		return cmp.Or(cmp.Compare(a.trial, b.trial), phrase.Compare(a.name, b.name))
 	})
 	for _, r := range d.robots {

@@ -4,6 +4,8 @@ import (
 	"maps"
 	"math"
 	"slices"
+
+	"callboard/internal/sorting"
 )
 
 // Sample limits per robot. They exceed the resolution of the image.
@@ -182,7 +184,7 @@ func (p *trail) add(x, y float64, holds uint8) {
 // dots returns the centres of the cells, in order.
 func (p *trail) dots() []pathDot {
 	var out []pathDot
-	for _, at := range slices.SortedFunc(maps.Keys(p.cells), func(a, b [2]int) int { return slices.Compare(a[:], b[:]) }) {
+	for _, at := range sorting.SortedFunc(maps.Keys(p.cells), func(a, b [2]int) int { return slices.Compare(a[:], b[:]) }) {
 		out = append(out, pathDot{dot{(float64(at[0]) + 0.5) * p.size, (float64(at[1]) + 0.5) * p.size}, p.cells[at]})
 	}
 	return out

@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"callboard/internal/phrase"
+	"callboard/internal/sorting"
 
 	"gonum.org/v1/plot"
 	"gonum.org/v1/plot/vg"
@@ -97,7 +98,7 @@ func (s *Sweep) plot(panel SweepPanel) *plot.Plot {
 				bars.points = append(bars.points, point)
 			}
 		}
-		slices.SortFunc(bars.points, func(a, b SweepPoint) int { return cmp.Compare(xs[a.Tick], xs[b.Tick]) })
+		sorting.SortFunc(bars.points, func(a, b SweepPoint) int { return cmp.Compare(xs[a.Tick], xs[b.Tick]) })
 		p.Add(bars)
 	}
 	return p

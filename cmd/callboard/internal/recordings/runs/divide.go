@@ -9,6 +9,7 @@ import (
 
 	"callboard/bridge/recording"
 	"callboard/bridge/recording/search"
+	"callboard/internal/sorting"
 )
 
 // Divide returns a run for each trial of r, in the order of time. Files are in separate trials if
@@ -55,7 +56,7 @@ func (r Run) fileTrials() []Run {
 		return []Run{r}
 	}
 	var all []Run
-	for _, f := range slices.SortedStableFunc(slices.Values(r.files), compareStarts) {
+	for _, f := range sorting.SortedStableFunc(slices.Values(r.files), compareStarts) {
 		i := slices.IndexFunc(all, func(trial Run) bool { return trial.Sources[0].Trial == f.Trial })
 		if i < 0 {
 			i = len(all)
@@ -89,7 +90,7 @@ func (f *file) firstStamp() float64 {
 func (r Run) splitRestarts(ctx context.Context) ([]Run, error) {
 	var all []Run
 	recordings := r.Recordings()
-	slices.SortStableFunc(recordings, func(a, b Run) int { return compareStarts(a.files[0], b.files[0]) })
+	sorting.SortStableFunc(recordings, func(a, b Run) int { return compareStarts(a.files[0], b.files[0]) })
 	for _, one := range recordings {
 		var parts []*recording.File
 		for _, source := range one.Sources {
@@ -142,7 +143,7 @@ func (r Run) splitRestarts(ctx context.Context) ([]Run, error) {
 // compareResets returns -1 if r ends before a reset that another file's trial follows, 1 in the
 // opposite case, and otherwise 0. A file without marks has the number 0, so the times must differ too.
 func (r Run) compareResets(other recording.TrialFiles) int {
-	for _, world := range slices.Sorted(maps.Keys(other.Spans)) {
+	for _, world := range sorting.Keys(other.Spans) {
 		own, hasWorld := r.Spans[world]
 		switch {
 		case !hasWorld || r.LiveNumbers[world] == other.LiveNumbers[world]:

@@ -13,6 +13,7 @@ import (
 	"callboard/bridge/recording"
 	"callboard/bridge/recording/search"
 	"callboard/internal/problem"
+	"callboard/internal/sorting"
 	"callboard/player"
 )
 
@@ -189,7 +190,7 @@ func overlap(files []*file) bool {
 		}
 	}
 	for _, spans := range byDevice {
-		slices.SortFunc(spans, func(a, b span) int { return cmp.Or(cmp.Compare(a.first, b.first), cmp.Compare(a.last, b.last)) })
+		sorting.SortFunc(spans, func(a, b span) int { return cmp.Or(cmp.Compare(a.first, b.first), cmp.Compare(a.last, b.last)) })
 		for i := 1; i < len(spans); i++ {
 			if spans[i].first < spans[i-1].last || spans[i] == spans[i-1] {
 				return true

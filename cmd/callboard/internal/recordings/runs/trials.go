@@ -3,9 +3,9 @@ package runs
 import (
 	"cmp"
 	"path/filepath"
-	"slices"
 
 	"callboard/bridge/recording"
+	"callboard/internal/sorting"
 )
 
 // maxPartGap is the longest time, in s, between two files that continue each other.
@@ -35,7 +35,7 @@ func (g fileGroups) join(a, b int) {
 
 // joinNear joins the files whose times overlap, or are at most gap seconds apart.
 func (g fileGroups) joinNear(times []presence, gap float64) {
-	slices.SortFunc(times, func(a, b presence) int { return cmp.Compare(a.first, b.first) })
+	sorting.SortFunc(times, func(a, b presence) int { return cmp.Compare(a.first, b.first) })
 	var latest presence
 	for i, p := range times {
 		if i > 0 && p.first <= latest.last+gap {

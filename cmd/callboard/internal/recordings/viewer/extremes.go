@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"math"
 	"slices"
+
+	"callboard/internal/sorting"
 )
 
 // point is a reading time in s and two values: a position, or a plotted value and 0.
@@ -67,6 +69,6 @@ func (e *extremes) points() (all []point, reduced bool) {
 	}
 	reduced = len(all) < e.count
 	all = append(all, gaps...)
-	slices.SortStableFunc(all, func(a, b point) int { return cmp.Compare(a[0], b[0]) })
+	sorting.SortStableFunc(all, func(a, b point) int { return cmp.Compare(a[0], b[0]) })
 	return all, reduced
 }

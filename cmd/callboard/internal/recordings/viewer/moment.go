@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sync"
 
+	"callboard/internal/sorting"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/view"
 )
@@ -66,7 +67,7 @@ func (v *Viewer) moment(ctx context.Context, body []byte) (any, error) {
 		}
 	}
 	readings := slices.AppendSeq([]*placed{}, maps.Values(latest))
-	slices.SortFunc(readings, func(a, b *placed) int {
+	sorting.SortFunc(readings, func(a, b *placed) int {
 		m, n := &a.Notification, &b.Notification
 		return cmp.Or(cmp.Compare(m.Robot, n.Robot), cmp.Compare(m.Interface, n.Interface), cmp.Compare(m.Index, n.Index))
 	})

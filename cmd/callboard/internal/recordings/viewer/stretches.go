@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"callboard/cmd/callboard/internal/recordings/runs"
+	"callboard/internal/sorting"
 )
 
 // stretch is one trial of the robots that share a world and a clock. Times are in s.
@@ -32,7 +33,7 @@ func (v *Viewer) findStretches(ctx context.Context) ([]*stretch, error) {
 	for _, trial := range trials {
 		all = append(all, v.stretchesOf(trial)...)
 	}
-	slices.SortStableFunc(all, func(a, b *stretch) int { return cmp.Compare(a.From, b.From) })
+	sorting.SortStableFunc(all, func(a, b *stretch) int { return cmp.Compare(a.From, b.From) })
 	return all, nil
 }
 

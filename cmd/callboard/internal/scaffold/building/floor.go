@@ -4,6 +4,8 @@ import (
 	"image"
 	"math"
 	"slices"
+
+	"callboard/internal/sorting"
 )
 
 const (
@@ -203,7 +205,7 @@ func (f *floor) selectArea(inside []bool, seeds []int) {
 			f.area = area
 		}
 	}
-	slices.Sort(f.area)
+	sorting.Sort(f.area)
 }
 
 // hasExit reports whether a robot can drive from the start area to the outside or into unknown space.

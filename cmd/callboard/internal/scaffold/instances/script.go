@@ -2,12 +2,11 @@ package instances
 
 import (
 	_ "embed"
-	"maps"
-	"slices"
 	"strconv"
 	"strings"
 
 	"callboard/cmd/callboard/internal/scaffold/netplan"
+	"callboard/internal/sorting"
 )
 
 //go:embed start.sh
@@ -26,7 +25,7 @@ func (l *Layout) Script(callboard string, shellWord func(string) string) netplan
 			windows++
 		}
 	}
-	for _, folder := range slices.Sorted(maps.Keys(byOrigin)) {
+	for _, folder := range sorting.Keys(byOrigin) {
 		origins = append(origins, strings.Join(byOrigin[folder], " | ")+") origin="+shellWord(folder)+" ;;")
 	}
 	for _, broker := range l.config.Network.Brokers {

@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"callboard/internal/problem"
+	"callboard/internal/sorting"
 	"callboard/player/playercfg"
 )
 
@@ -57,7 +58,7 @@ func Read(open playercfg.Open, name string) (*Source, error) {
 			}
 		}
 	}
-	slices.Sort(s.ports)
+	sorting.Sort(s.ports)
 	s.ports = slices.Compact(s.ports)
 	return s, nil
 }

@@ -2,14 +2,13 @@ package bundled
 
 import (
 	"fmt"
-	"maps"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"callboard/bridge/recording"
 	"callboard/cmd/callboard/internal/scenarios/stagecfg"
 	"callboard/internal/newfiles"
+	"callboard/internal/sorting"
 	"callboard/sim/worldfile"
 	"callboard/worlds"
 )
@@ -60,7 +59,7 @@ func configurations(b worlds.Bundle) (files []recording.WorldFile) {
 		return files
 	}
 	text := fmt.Appendf(nil, "# The zones of %s, in metres. Pass this file to --config.\n\n[zones]\n", b.File)
-	for _, zone := range slices.Sorted(maps.Keys(b.Zones)) {
+	for _, zone := range sorting.Keys(b.Zones) {
 		var corners []string
 		for _, c := range b.Zones[zone] {
 			corners = append(corners, fmt.Sprintf("[%g, %g]", c[0], c[1]))

@@ -6,13 +6,13 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"slices"
 
 	"callboard/bridge/recording"
 	"callboard/internal/mcap"
 	"callboard/internal/phrase"
 	"callboard/internal/problem"
 	"callboard/internal/safefile"
+	"callboard/internal/sorting"
 )
 
 // maxReported limits the reported problems per file. The rest are only counted.
@@ -161,7 +161,7 @@ func (c *container) list() {
 	for _, n := range c.channels {
 		lines = append(lines, fmt.Sprintf("%s (%s): %d", n.topic, n.schema, n.messages))
 	}
-	slices.Sort(lines)
+	sorting.Sort(lines)
 	for i, line := range lines {
 		if i == maxListed {
 			c.k.more(c.name, "and %s", phrase.Plural(len(lines)-i, "more channel"))

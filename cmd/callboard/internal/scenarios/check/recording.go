@@ -4,8 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
-	"slices"
 	"strings"
 	"time"
 
@@ -15,6 +13,7 @@ import (
 	"callboard/internal/phrase"
 	"callboard/internal/problem"
 	"callboard/internal/safetext"
+	"callboard/internal/sorting"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/sim/worldfile"
@@ -187,7 +186,7 @@ func (k *Checker) recordedWorld(name string, f *recording.File) {
 
 // devices reports each device's message counts by type.
 func (k *Checker) devices(name string, all map[string]*logged) {
-	devices := slices.Sorted(maps.Keys(all))
+	devices := sorting.Keys(all)
 	for i, device := range devices {
 		if i == maxListed {
 			k.more(name, "and %s", phrase.Plural(len(devices)-i, "more device"))

@@ -3,8 +3,6 @@ package check
 import (
 	"cmp"
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 
 	"callboard/bridge/extensions/ros/bags"
@@ -12,6 +10,7 @@ import (
 	"callboard/cmd/callboard/internal/scenarios/bundled"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/internal/problem"
+	"callboard/internal/sorting"
 )
 
 // Scenario resolves the scenario for conditions from any number of configuration files,
@@ -89,7 +88,7 @@ func (k *Checker) storedScenario(name string, w *recording.World) {
 
 // someKeys lists the first maxListed keys of a map in order.
 func someKeys[V any](m map[string]V) string {
-	keys := slices.Sorted(maps.Keys(m))
+	keys := sorting.Keys(m)
 	if len(keys) > maxListed {
 		keys = append(keys[:maxListed], fmt.Sprintf("and %d more", len(m)-maxListed))
 	}

@@ -13,6 +13,7 @@ import (
 	"callboard/bridge/recording"
 	"callboard/internal/phrase"
 	"callboard/internal/problem"
+	"callboard/internal/sorting"
 	"callboard/player"
 	"callboard/player/playercfg"
 )
@@ -51,7 +52,7 @@ func (s *Scenario) addLogStarts(in Inputs) (warnings problem.List) {
 			}
 		}
 		if len(unmatched) > 0 {
-			slices.SortFunc(unmatched, phrase.Compare)
+			sorting.SortFunc(unmatched, phrase.Compare)
 			warnings.Warnf(problem.Place{}, "%s: no model of the world matches %s, so zones and poses use odometry; give --world the Player configuration (.cfg), or set model in [robot.%q]",
 				r.File.Name(), strings.Join(unmatched, ", "), unmatched[0])
 		}

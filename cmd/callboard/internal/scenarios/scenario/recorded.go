@@ -9,6 +9,7 @@ import (
 	"callboard/bridge/config"
 	"callboard/bridge/recording"
 	"callboard/internal/problem"
+	"callboard/internal/sorting"
 	"callboard/sim/worldfile"
 )
 
@@ -170,7 +171,7 @@ func fill[T comparable](m *merger, key string, into *T, fallback T, of func(sour
 func (m *merger) zones(given map[string][][2]float64) map[string][][2]float64 {
 	all, first := map[string][][2]float64{}, map[string]source{}
 	for _, r := range m.sources {
-		for _, name := range slices.Sorted(maps.Keys(r.Zones)) {
+		for _, name := range sorting.Keys(r.Zones) {
 			_, seen := first[name]
 			switch {
 			case given[name] != nil:
@@ -190,7 +191,7 @@ func (m *merger) zones(given map[string][][2]float64) map[string][][2]float64 {
 func (m *merger) robots(c *config.Config) map[string]config.Robot {
 	all, first := map[string]config.Robot{}, map[string]source{}
 	for _, r := range m.sources {
-		for _, name := range slices.Sorted(maps.Keys(r.Robots)) {
+		for _, name := range sorting.Keys(r.Robots) {
 			if _, seen := first[name]; !seen {
 				all[name], first[name] = r.Robots[name], r
 				continue

@@ -8,6 +8,7 @@ import (
 	"callboard/cmd/callboard/internal/scenarios/bundled"
 	"callboard/internal/lexer"
 	"callboard/internal/problem"
+	"callboard/internal/sorting"
 	"callboard/player/playercfg"
 	"callboard/sim/worldfile"
 )
@@ -70,7 +71,7 @@ func Substitute(name string, isPlayerConfig bool, values map[string]string) (*Su
 }
 
 func suggestName(name string, values map[string]string) string {
-	if near := problem.Nearest(name, slices.Sorted(maps.Keys(values))); near != "" {
+	if near := problem.Nearest(name, sorting.Keys(values)); near != "" {
 		return "; did you mean ${" + near + "}?"
 	}
 	return ""
@@ -96,7 +97,7 @@ func (s *Substituted) Used() map[string]string { return s.used }
 // FormatValues returns text such as "MAP=cave SPEED=0.3".
 func FormatValues(values map[string]string) string {
 	var pairs []string
-	for _, name := range slices.Sorted(maps.Keys(values)) {
+	for _, name := range sorting.Keys(values) {
 		pairs = append(pairs, name+"="+values[name])
 	}
 	return strings.Join(pairs, " ")

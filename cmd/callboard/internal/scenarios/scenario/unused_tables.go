@@ -9,6 +9,7 @@ import (
 	"callboard/bridge/recording"
 	"callboard/internal/phrase"
 	"callboard/internal/problem"
+	"callboard/internal/sorting"
 )
 
 // maxTableWarnings is how many unused [robot.NAME] tables get a warning of their own.
@@ -22,7 +23,7 @@ func UnusedTables(c *config.Config, robots []string) []string {
 	for _, name := range robots {
 		delete(unused, name)
 	}
-	return slices.Sorted(maps.Keys(unused))
+	return sorting.Keys(unused)
 }
 
 // UnusedTableText describes a [robot.NAME] table that matches no robot of a source, such as "this world".

@@ -2,11 +2,11 @@ package setup
 
 import (
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
 	"callboard/internal/problem"
+	"callboard/internal/sorting"
 )
 
 const (
@@ -157,7 +157,7 @@ func (f Facts) strayZones() (warnings problem.List) {
 		extents = append(extents, extent)
 		plans = append(plans, fmt.Sprintf("%s spans %s", floor.World, extent))
 	}
-	for _, name := range slices.Sorted(maps.Keys(f.Config.Zones)) {
+	for _, name := range sorting.Keys(f.Config.Zones) {
 		zone := f.Config.Zones[name]
 		if !slices.ContainsFunc(extents, func(b box) bool { return b.meetsPolygon(zone) }) {
 			text := "lies outside the floor plan; expected corners in metres, not pixels: " + strings.Join(slices.Compact(plans), "; ")

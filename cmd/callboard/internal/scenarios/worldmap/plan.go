@@ -4,12 +4,12 @@ import (
 	"encoding/json"
 	"fmt"
 	"log/slog"
-	"maps"
 	"slices"
 
 	"callboard/bridge/config"
 	"callboard/bridge/recording"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
+	"callboard/internal/sorting"
 	"callboard/sim"
 	"callboard/sim/worldfile"
 )
@@ -93,7 +93,7 @@ func Stored(s *scenario.Scenario, logger *slog.Logger) (*recording.World, error)
 		return stored, err
 	}
 	plans, err := OfScenario(s, logger)
-	for _, world := range slices.Sorted(maps.Keys(plans)) {
+	for _, world := range sorting.Keys(plans) {
 		if plan, ok := plans.Of(world); ok {
 			stored.Files = append(stored.Files, recording.PlanFile(world, plan))
 		}
