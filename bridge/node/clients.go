@@ -2,12 +2,11 @@ package node
 
 import (
 	"context"
-	"fmt"
-	"math"
 
 	"callboard/bridge/clientapi"
 	"callboard/bridge/node/internal/queue"
 	"callboard/bridge/overlay/api"
+	"callboard/bridge/subscriptions"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 )
@@ -39,30 +38,13 @@ func (n *Node) Hello(ctx context.Context, c uint64, m protocol.Hello, grant clie
 			n.hosting.Greet(found.out, grant.Token, grant.Allows, &m, func(ctx context.Context) string { return found.findSession(ctx, n) })
 		}
 	}
-	in := &api.Hello{
-		Conn: api.Conn(c), Client: m.Client, Owner: grant.Token, Allowed: seen(grant), Attachment: m.Attachment, Session: m.Session, Num: m.Num,
-		Window: m.Window, Away: m.Away, Seen: m.Seen, Belief: m.Belief, Tasks: m.Tasks,
-		Linger: api.Duration(min(m.Linger, math.MaxInt32)) * api.Second,
-	}
+	admission, release := n.admission(ctx, c, grant)
+	defer release()
+	in, compiled := admission.Hello(m)
 	if n.terms != nil {
 		in.Paired, in.Foreign = true, !n.terms.Served(m.Term)
 	}
-	var compiled []*subscribe.Subscription
-	for _, s := range m.Subscriptions {
-		sub, program, err := n.compile(c, s, grant)
-		if err == nil {
-			err = n.admit(ctx, c, sub, program)
-		}
-		if err != nil {
-			in.Refused = append(in.Refused, protocol.Error{
-				Op: protocol.OpError, ID: s.ID, Code: err.Code, Message: err.Message, Position: err.Position,
-			})
-			continue
-		}
-		in.Subscriptions = append(in.Subscriptions, sub)
-		compiled = append(compiled, program)
-	}
-	defer n.releaseArguments(compiled...)
+	n.choosePacking(c, compiled...)
 	n.hosting.LearnFields(ctx, n.robots, compiled...)
 	if m.Session == "" { // a resuming client has been warned, and should not wait
 		n.warner.LearnOdometry(ctx, compiled...)
@@ -71,66 +53,41 @@ func (n *Node) Hello(ctx context.Context, c uint64, m protocol.Hello, grant clie
 	return n.post(ctx, item{in: in, compiled: compiled, repeat: m.Blind}, mayOnlyStop)
 }
 
-// seen returns the patterns of the robots that a grant lets be seen: nil means
-// all, and one that may not subscribe sees none.
-func seen(grant clientapi.Grant) []string {
-	if !grant.Subscribe {
-		return []string{}
-	}
-	return grant.Robots
-}
-
 // Subscribe adds a subscription.
 func (n *Node) Subscribe(ctx context.Context, c uint64, m protocol.Subscribe) error {
-	sub, program, err := n.compile(c, m.Subscription, n.conns.grant(c))
+	admission, release := n.admission(ctx, c, n.conns.grant(c))
+	defer release()
+	in, program, err := admission.Subscribe(m.Subscription)
 	if err != nil {
 		return err
 	}
-	if !n.inUse(ctx, c, m.ID) { // else it is refused: what there is stays, and what it counts
-		if err := n.admit(ctx, c, sub, program); err != nil {
-			return err
-		}
-		defer n.releaseArguments(program)
-	}
-	n.hosting.LearnFields(ctx, n.robots, program)
-	n.warner.LearnOdometry(ctx, program)
-	return queue.Post(n.queue, ctx, item{
-		in:       &api.Subscribe{Conn: api.Conn(c), Subscription: sub},
-		compiled: []*subscribe.Subscription{program},
-	})
+	return n.postSubscription(ctx, c, in, program)
 }
 
 // Update changes one. A connection's messages are handled one after the other,
 // so that what it merges with is what its earlier messages made.
 func (n *Node) Update(ctx context.Context, c uint64, m protocol.Update) error {
-	var old *api.Subscription
-	var found bool
-	if err := n.ask(ctx, func() { old, found = n.broker.Subscription(api.Conn(c), m.ID) }); err != nil {
-		return err
-	}
-	if !found {
-		return &protocol.Problem{Code: protocol.NotFound, Message: fmt.Sprintf("no subscription has the id %q", m.ID)}
-	}
-	sub, program, err := n.compile(c, m.Apply(old.Subscription), n.conns.grant(c))
+	admission, release := n.admission(ctx, c, n.conns.grant(c))
+	defer release()
+	in, program, err := admission.Update(m)
 	if err != nil {
 		return err
 	}
-	if err := n.admit(ctx, c, sub, program); err != nil {
-		return err
-	}
-	defer n.releaseArguments(program)
+	return n.postSubscription(ctx, c, in, program)
+}
+
+// postSubscription queues an input, once the broker knows what its warnings need.
+func (n *Node) postSubscription(ctx context.Context, c uint64, in api.Input, program *subscribe.Subscription) error {
+	n.choosePacking(c, program)
 	n.hosting.LearnFields(ctx, n.robots, program)
 	n.warner.LearnOdometry(ctx, program)
-	return queue.Post(n.queue, ctx, item{
-		in:       &api.Update{Conn: api.Conn(c), Subscription: sub},
-		compiled: []*subscribe.Subscription{program},
-	})
+	return queue.Post(n.queue, ctx, item{in: in, compiled: []*subscribe.Subscription{program}})
 }
 
 // Unsubscribe ends a subscription.
 func (n *Node) Unsubscribe(ctx context.Context, c uint64, m protocol.Unsubscribe) error {
 	if found := n.conns.find(api.Conn(c)); found != nil {
-		found.loads.drop(m.ID)
+		found.loads.Drop(m.ID)
 	}
 	return queue.Post(n.queue, ctx, item{in: &api.Unsubscribe{Conn: api.Conn(c), ID: m.ID}})
 }
@@ -143,64 +100,43 @@ func (n *Node) Ack(ctx context.Context, c uint64, m protocol.Ack) error {
 	return queue.Post(n.queue, ctx, item{in: &api.Ack{Conn: api.Conn(c), Source: m.Source, Num: m.Num}})
 }
 
-// compile checks a subscription and what its client may see. It runs in the
-// connection's goroutine, so that a costly condition delays nobody else.
-func (n *Node) compile(c uint64, s protocol.Subscription, grant clientapi.Grant) (*api.Subscription, *subscribe.Subscription, *protocol.Problem) {
-	if p := permitted(s, grant); p != nil {
-		return nil, nil, p
+// admission returns the checks for one message. They run in the connection's goroutine, so that a
+// costly condition delays nobody else. Call release once the message is posted or refused.
+func (n *Node) admission(ctx context.Context, c uint64, grant clientapi.Grant) (_ *subscriptions.Admission, release func()) {
+	var claimed []*subscribe.Subscription
+	a := &subscriptions.Admission{
+		Matcher: n.config.Matcher, Topics: n.config.Topics, MaxSubscriptions: n.config.Overlay.Subscriptions,
+		Conn: api.Conn(c), Grant: grant, Loads: new(subscriptions.Loads),
+		InForce: func(ids ...string) ([]*api.Subscription, error) {
+			all := make([]*api.Subscription, len(ids))
+			return all, n.ask(ctx, func() {
+				for i, id := range ids {
+					all[i], _ = n.broker.Subscription(api.Conn(c), id)
+				}
+			})
+		},
+		ClaimArguments: func(program *subscribe.Subscription) *protocol.Problem {
+			refusal := n.claimArguments(ctx, program)
+			if refusal == nil {
+				claimed = append(claimed, program)
+			}
+			return refusal
+		},
+		Explain: func(refusal *protocol.Problem, program *subscribe.Subscription) *protocol.Problem {
+			return n.explainArguments(ctx, refusal, program, grant)
+		},
 	}
-	program, bad := n.config.Matcher.CompileFor(s, grant.Robots)
-	if bad == nil && n.config.Topics != nil {
-		bad = n.config.Matcher.CheckTopics(program, n.config.Topics)
+	if found := n.conns.find(a.Conn); found != nil {
+		a.Loads = &found.loads
 	}
-	if bad != nil {
-		return nil, nil, bad
-	}
-	if p := grant.MayCompare(program.UsesProximity()); p != nil {
-		return nil, nil, p
-	}
-	program.Unpacked = !n.conns.gainsFromPacking(c)
-	sub := &api.Subscription{Subscription: s, Allowed: grant.Robots, Needs: program.Needs(), Requires: requirements(program), Compares: program.UsesProximity()}
-	sub.Seal()
-	return sub, program, nil
+	return a, func() { n.releaseArguments(claimed...) }
 }
 
-// requirements words what must hold for the overlay.
-func requirements(program *subscribe.Subscription) []api.Requirement {
-	var all []api.Requirement
-	for _, q := range program.Requires() {
-		all = append(all, api.Requirement{Name: q.Name, Lo: finite(q.Lo), Hi: finite(q.Hi), Texts: q.Texts})
+// choosePacking marks the programs of a connection that packing would only delay.
+func (n *Node) choosePacking(c uint64, programs ...*subscribe.Subscription) {
+	for _, program := range programs {
+		program.Unpacked = !n.conns.gainsFromPacking(c)
 	}
-	return all
-}
-
-// finite returns the greatest number there is for infinity, which a store's JSON
-// has no word for. Of intervals that meet both still do.
-func finite(v float64) float64 { return max(-math.MaxFloat64, min(math.MaxFloat64, v)) }
-
-// permitted refuses robots that are named and not granted. Patterns are
-// narrowed to what is granted instead.
-func permitted(s protocol.Subscription, grant clientapi.Grant) *protocol.Problem {
-	if !grant.Subscribe {
-		return &protocol.Problem{Code: protocol.Forbidden, Message: "the token may not subscribe"}
-	}
-	for _, robot := range s.Robots {
-		if plain(robot) && !grant.Allows(robot) {
-			return &protocol.Problem{Code: protocol.Forbidden, Message: fmt.Sprintf("the token does not allow robot %q", robot)}
-		}
-	}
-	return nil
-}
-
-// plain reports whether a robot is meant by name and not by a pattern.
-func plain(robot string) bool {
-	for _, c := range robot {
-		switch c {
-		case '*', '?', '[', '\\':
-			return false
-		}
-	}
-	return true
 }
 
 // noteSent follows a connection's state by a message that it has been sent.

@@ -12,7 +12,6 @@ import (
 	"callboard/bridge/node/internal/queue"
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots"
-	"callboard/internal/smallmap"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 )
@@ -286,7 +285,7 @@ func TestRefusedAreForgotten(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if kept := smallmap.Len(&n.conns.find(api.Conn(c)).loads.by); kept < 10_000 || kept > 11_000 {
+	if kept := n.conns.find(api.Conn(c)).loads.Len(); kept < 10_000 || kept > 11_000 {
 		t.Errorf("%d subscriptions are counted; expected the 10,000 that there are, and at most 1,000 that were refused", kept)
 	}
 }

@@ -10,6 +10,7 @@ import (
 	"callboard/bridge/node/internal/blindness"
 	"callboard/bridge/node/internal/warnings"
 	"callboard/bridge/overlay/api"
+	"callboard/bridge/subscriptions"
 	"callboard/subscribe/protocol"
 )
 
@@ -18,8 +19,8 @@ type conn struct {
 	id     api.Conn
 	out    clientapi.Outbox
 	remote string
-	grant  clientapi.Grant // set by Hello, in the connection's goroutine
-	loads  loads           // of that goroutine too
+	grant  clientapi.Grant     // set by Hello, in the connection's goroutine
+	loads  subscriptions.Loads // of that goroutine too
 
 	isAnonymous bool // set by Hello too
 

@@ -11,6 +11,7 @@ import (
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots"
 	"callboard/bridge/robots/shadow"
+	"callboard/bridge/subscriptions"
 	"callboard/internal/wake"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
@@ -114,7 +115,7 @@ func (n *Node) withdraw(robot string) {
 func bounds(all []robots.Bound) []api.Bound {
 	out := make([]api.Bound, len(all))
 	for i, b := range all {
-		out[i] = api.Bound{Name: b.Name, Lo: finite(b.Lo), Hi: finite(b.Hi)}
+		out[i] = api.Bound{Name: b.Name, Lo: subscriptions.Finite(b.Lo), Hi: subscriptions.Finite(b.Hi)}
 	}
 	return out
 }

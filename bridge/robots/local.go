@@ -26,6 +26,7 @@ type Local struct {
 
 	published       map[string]*localPublished // by robot
 	publishedRobots int                        // that are not simulated
+	fields          fields
 }
 
 // Add adds a robot. handle applies a Player command or request

@@ -15,7 +15,7 @@ func (r *Robots) Prime() { r.primeNamed(r.now().names) }
 func (r *Robots) PrimeFor(subs []*subscribe.Subscription) {
 	var all []string
 	for _, sub := range subs {
-		names, limited := candidateNames(sub)
+		names, limited := sub.Notifiers()
 		if !limited {
 			r.Prime()
 			return
@@ -29,7 +29,7 @@ func (r *Robots) PrimeFor(subs []*subscribe.Subscription) {
 // CountPrimed returns at most how many robots of a fleet may notify the given subscriptions.
 func CountPrimed(subs []*subscribe.Subscription, fleet int) (count int) {
 	for _, sub := range subs {
-		names, limited := candidateNames(sub)
+		names, limited := sub.Notifiers()
 		if !limited {
 			return fleet
 		}

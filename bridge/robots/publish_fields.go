@@ -40,11 +40,18 @@ func (f *fields) add(name string) {
 func (r *Robots) NoteField(name string) { r.fields.add(name) }
 
 // UnknownFields returns those of the custom fields that nobody is known to have published.
-func (r *Robots) UnknownFields(names []string) []string {
+func (r *Robots) UnknownFields(names []string) []string { return r.fields.unknown(names) }
+
+// UnknownFields returns those of the custom fields that nobody has published.
+func (l *Local) UnknownFields(names []string) []string { return l.fields.unknown(names) }
+
+// NotePublished records the custom fields of a reading that was accepted.
+func (l *Local) NotePublished(payload any) { l.fields.note(payload) }
+
+func (f *fields) unknown(names []string) []string {
 	if len(names) == 0 {
 		return nil
 	}
-	f := &r.fields
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return f.names[name] || len(f.names) >= maxFields })

@@ -77,6 +77,7 @@ func (l *Local) enqueue(robot string, stream uint64, x *published.Reading) error
 	if err != nil {
 		return err
 	}
+	l.Robots.NotePublished(payload)
 	if x.ID != 0 {
 		l.ledger.Add(&published.Receipt{Stream: stream, IDs: []uint64{x.ID}})
 	}

@@ -11,7 +11,7 @@ import (
 // CountArguments returns how many different arguments of fleet functions each installed key has, if any.
 // Safe for concurrent use.
 func (ss *Sets) CountArguments(ctx context.Context, stopped <-chan struct{}) (map[api.Handle]int, error) {
-	in := &install{Install: &api.Install{}, marker: make(chan struct{}), arguments: map[api.Handle]int{}}
+	in := &install{marker: make(chan struct{}), arguments: map[api.Handle]int{}}
 	queue.Must(ss.installs, in)
 	select {
 	case <-in.marker:

@@ -57,22 +57,17 @@ func (ss *Sets) compileAll(ctx context.Context) {
 // compileJob compiles a change's conditions. One that does not compile any more
 // is reported and matches nothing. It returns false if ctx has ended.
 func (ss *Sets) compileJob(ctx context.Context, j *job) bool {
-	for i, sub := range j.install.Put {
-		if j.install.programs[i] != nil {
+	for i, program := range j.install.Programs {
+		if program != nil {
 			continue
 		}
 		if ctx.Err() != nil {
 			return false
 		}
 		giveWay()
-		program, problem := ss.Matcher.CompileFor(sub.Subscription, sub.Allowed)
-		if problem != nil {
-			j.failures = append(j.failures, &api.RunFailed{
-				Handle: j.install.Handle, ID: sub.ID, Code: problem.Code, Message: problem.Message, Position: problem.Position,
-			})
-			continue
+		if failure := j.install.Compile(ss.Matcher, i); failure != nil {
+			j.failures = append(j.failures, failure)
 		}
-		j.install.programs[i] = program
 	}
 	return true
 }

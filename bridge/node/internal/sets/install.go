@@ -7,18 +7,14 @@ import (
 	"callboard/bridge/node/internal/queue"
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots"
-	"callboard/internal/smallmap"
+	"callboard/bridge/subscriptions"
 	"callboard/subscribe"
 )
 
-// install is a change of a key's set that is to be carried out, with the
-// compiled forms of its Put, nil for those that no message of a client here has
-// brought (they come from another broker, or from an earlier life) and for those
-// that do not compile any more.
+// install is a change of a key's set that is to be carried out. Its subscriptions
+// are not compiled yet if they come from another broker or an earlier incarnation.
 type install struct {
-	*api.Install
-	programs []*subscribe.Subscription
-	ends     bool // the key has ended
+	subscriptions.Change
 	tells    bool // instead: all sets are told to the standby
 	restored bool // an earlier life has left it
 
@@ -30,7 +26,7 @@ type install struct {
 
 // missing counts the subscriptions that have no compiled form yet.
 func (in *install) missing() (n int) {
-	for _, p := range in.programs {
+	for _, p := range in.Programs {
 		if p == nil {
 			n++
 		}
@@ -38,18 +34,10 @@ func (in *install) missing() (n int) {
 	return n
 }
 
-// onlyAddsTo reports whether the change leaves every member of a set as it is. The set may be nil.
-func (in *install) onlyAddsTo(s *set) bool {
-	if s == nil || in.ends || in.Whole || len(in.Drop) > 0 {
-		return false
-	}
-	return !slices.ContainsFunc(in.Put, func(sub *api.Subscription) bool { return smallmap.Get(&s.members, sub.ID) != nil })
-}
-
 // initialPrograms returns the subscriptions that begin with the latest readings.
 func initialPrograms(changes []*install) (initial []*subscribe.Subscription) {
 	for _, in := range changes {
-		for _, program := range in.programs {
+		for _, program := range in.Programs {
 			if program != nil && program.Initial() {
 				initial = append(initial, program)
 			}
@@ -64,11 +52,11 @@ func (ss *Sets) Install(o *api.Install, compiled map[*api.Subscription]*subscrib
 	if _, known := ss.tested[o.Handle]; !known {
 		ss.tested[o.Handle] = tested{}
 	}
-	in := &install{Install: o, programs: make([]*subscribe.Subscription, len(o.Put)), restored: restored}
+	in := &install{Change: subscriptions.NewChange(o), restored: restored}
 	for i, sub := range o.Put {
-		in.programs[i] = compiled[sub]
-		if in.programs[i] == nil && in.restored {
-			in.programs[i] = ss.followed.program(o.Handle, sub)
+		in.Programs[i] = compiled[sub]
+		if in.Programs[i] == nil && in.restored {
+			in.Programs[i] = ss.followed.program(o.Handle, sub)
 		}
 	}
 	if in.restored {
@@ -85,7 +73,7 @@ func (ss *Sets) Install(o *api.Install, compiled map[*api.Subscription]*subscrib
 func (ss *Sets) Uninstall(h api.Handle) {
 	ss.endWaiting(h)
 	delete(ss.tested, h)
-	queue.Must(ss.installs, &install{Install: &api.Install{Handle: h}, ends: true})
+	queue.Must(ss.installs, &install{Change: subscriptions.End(h)})
 }
 
 // maxTogether is how many changes are carried out as one: so many keys the
@@ -120,7 +108,7 @@ func primedTogether(changes []*install, fleet int) int {
 type installer struct {
 	shared *Sets
 	robots *robots.Robots
-	sets   map[api.Handle]*set
+	sets   subscriptions.Sets
 	demand demand
 }
 
@@ -175,7 +163,7 @@ func (i *installer) reachMarker(in *install) {
 func (i *installer) install(ctx context.Context, some []*install) bool {
 	mayBeCheaper := map[subscribe.Key]bool{}
 	for _, in := range some {
-		if !in.onlyAddsTo(i.sets[in.Handle]) {
+		if !i.sets.OnlyAdds(&in.Change) {
 			mayBeCheaper[subscribe.Key(in.Handle)] = true
 		}
 	}
@@ -193,18 +181,9 @@ func (i *installer) install(ctx context.Context, some []*install) bool {
 	i.updateDemand(newest)
 	i.robots.PrimeFor(initialPrograms(some))
 	for _, in := range some {
-		if in.ends {
-			continue
+		if !in.Ends {
+			i.shared.Network.Enqueue(i.sets.Installed(&in.Change, i.robots.Count))
 		}
-		counts := make(map[string]int, len(in.Count))
-		if s := i.sets[in.Handle]; s != nil {
-			for _, id := range in.Count {
-				if sub := smallmap.Get(&s.members, id); sub != nil {
-					counts[id] = i.robots.Count(sub)
-				}
-			}
-		}
-		i.shared.Network.Enqueue(&api.Installed{Handle: in.Handle, Set: in.Set, Robots: counts})
 	}
 	if slices.ContainsFunc(some, func(in *install) bool { return len(in.Put) > 0 }) {
 		i.robots.ReviewConsumers()
@@ -214,11 +193,11 @@ func (i *installer) install(ctx context.Context, some []*install) bool {
 
 // change changes the sets and returns the last change of each, in the order of
 // their first.
-func (i *installer) change(some []*install) (newest []*install, edits matcherEdits) {
+func (i *installer) change(some []*install) (newest []*install, edits subscriptions.Edits) {
 	place := map[api.Handle]int{} // in newest
-	edits = matcherEdits{}
+	edits = subscriptions.Edits{}
 	for _, in := range some {
-		if !edits.apply(i.sets, in) {
+		if !i.sets.Apply(&in.Change, edits) {
 			continue
 		}
 		at, known := place[in.Handle]
@@ -256,7 +235,7 @@ func (i *installer) publish(ctx context.Context, change *subscribe.Change, newes
 func (ss *Sets) publish(change *subscribe.Change, newest []*install) {
 	version := change.Publish()
 	for _, in := range newest {
-		if t, known := ss.tested[in.Handle]; known && !in.ends {
+		if t, known := ss.tested[in.Handle]; known && !in.Ends {
 			t.add(version, in.Set)
 			ss.tested[in.Handle] = t
 		}

@@ -8,7 +8,6 @@ import (
 	"callboard/bridge/link/sendqueue"
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots/poses"
-	"callboard/internal/smallmap"
 	"callboard/subscribe"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/protocol"
@@ -49,7 +48,7 @@ func (i *installer) updateDemand(changes []*install) {
 			d.asked[h] = arguments
 		}
 		if s := i.sets[h]; s != nil {
-			for _, sub := range smallmap.All(&s.comparing) {
+			for _, sub := range s.Comparing() {
 				d.comparing[h], changed = append(d.comparing[h], sub), true
 			}
 		}

@@ -12,6 +12,7 @@ import (
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots"
 	"callboard/bridge/robots/shadow"
+	"callboard/bridge/subscriptions"
 	"callboard/subscribe"
 )
 
@@ -50,7 +51,7 @@ func New(c Config) *Sets {
 		installs: queue.New[*install](1, 1),
 		tested:   map[api.Handle]tested{},
 		waiting:  map[api.Handle]*waiting{},
-		followed: followed{keys: map[api.Handle]*set{}, hashes: map[api.Handle]map[string]api.Hash{}},
+		followed: followed{keys: subscriptions.Sets{}, hashes: map[api.Handle]map[string]api.Hash{}},
 	}
 }
 
@@ -81,12 +82,12 @@ func (ss *Sets) AwaitRoom() {
 
 // Mark closes done once the changes so far are visible.
 func (ss *Sets) Mark(done chan struct{}) {
-	queue.Must(ss.jobs, &job{install: &install{Install: &api.Install{}, marker: done}})
+	queue.Must(ss.jobs, &job{install: &install{marker: done}})
 }
 
 // WhenVisible calls f in the installer's goroutine once the changes so far are visible.
 func (ss *Sets) WhenVisible(f func()) {
-	queue.Must(ss.jobs, &job{install: &install{Install: &api.Install{}, marker: make(chan struct{}), then: f}})
+	queue.Must(ss.jobs, &job{install: &install{marker: make(chan struct{}), then: f}})
 }
 
 // Keys counts the keys that are installed, or will be.

@@ -5,7 +5,7 @@ import (
 
 	"callboard/bridge/node/internal/peers/peerstest"
 	"callboard/bridge/overlay/api"
-	"callboard/internal/smallmap"
+	"callboard/bridge/subscriptions"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 )
@@ -18,29 +18,6 @@ func TestSetAt(t *testing.T) {
 	for version, want := range map[uint64]uint64{5: 1, 10: 1, 19: 1, 20: 2, 21: 3, 99: 3} {
 		if got := s.by(version); got != want {
 			t.Errorf("a reading tested by version %d belongs to set %d, expected %d", version, got, want)
-		}
-	}
-}
-
-func TestOnlyAdditions(t *testing.T) {
-	named := func(id string) *api.Subscription {
-		return &api.Subscription{Subscription: protocol.Subscription{ID: id}}
-	}
-	var present set
-	smallmap.Put(&present.members, "old", new(subscribe.Subscription))
-	added := []*api.Subscription{named("new")}
-	for name, test := range map[string]struct {
-		change   api.Install
-		onlyAdds bool
-	}{
-		"an addition":   {api.Install{Put: added}, true},
-		"a replacement": {api.Install{Put: []*api.Subscription{named("new"), named("old")}}, false},
-		"an end":        {api.Install{Put: added, Drop: []string{"old"}}, false},
-		"a whole set":   {api.Install{Put: added, Whole: true}, false},
-	} {
-		in := install{Install: &test.change}
-		if got := in.onlyAddsTo(&present); got != test.onlyAdds {
-			t.Errorf("%s only adds: %v", name, got)
 		}
 	}
 }
@@ -76,7 +53,7 @@ func TestFewClientsArePrimedTogether(t *testing.T) {
 			t.Fatal(problem)
 		}
 		for _, key := range keys {
-			changes = append(changes, &install{Install: &api.Install{Handle: key}, programs: []*subscribe.Subscription{program}})
+			changes = append(changes, &install{Change: subscriptions.Change{Install: &api.Install{Handle: key}, Programs: []*subscribe.Subscription{program}}})
 		}
 		return changes
 	}

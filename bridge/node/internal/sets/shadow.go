@@ -7,7 +7,7 @@ import (
 	"callboard/bridge/node/internal/queue"
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots/shadow"
-	"callboard/internal/smallmap"
+	"callboard/bridge/subscriptions"
 	"callboard/subscribe"
 )
 
@@ -30,8 +30,8 @@ func (ss *Sets) tellSets(change *subscribe.Change, all []*install) {
 	}
 	x := &shadow.Sets{Version: change.Version()}
 	for _, in := range all {
-		if in.ends || in.Whole || len(in.Drop)+len(in.Put) > 0 {
-			x.Changes = append(x.Changes, shadow.SetChange{Handle: in.Handle, Ends: in.ends, Whole: in.Whole, Drop: in.Drop, Put: bare(in.Put)})
+		if in.Ends || in.Whole || len(in.Drop)+len(in.Put) > 0 {
+			x.Changes = append(x.Changes, shadow.SetChange{Handle: in.Handle, Ends: in.Ends, Whole: in.Whole, Drop: in.Drop, Put: bare(in.Put)})
 		}
 	}
 	if len(x.Changes) > 0 {
@@ -64,7 +64,7 @@ func (i *installer) tell() {
 	}
 	for h, s := range i.sets { // each by itself: order decides nothing
 		c := shadow.SetChange{Handle: h, Whole: true}
-		for _, sub := range smallmap.All(&s.members) {
+		for _, sub := range s.All() {
 			c.Put = append(c.Put, &api.Subscription{Subscription: sub.Spec, Allowed: sub.Allowed})
 		}
 		changes = append(changes, c)
@@ -82,7 +82,7 @@ func (i *installer) tell() {
 // followed are the sets of the active's matcher, at the standby. It belongs to the
 // goroutine that the active's items are followed in, until Run.
 type followed struct {
-	keys     map[api.Handle]*set
+	keys     subscriptions.Sets
 	hashes   map[api.Handle]map[string]api.Hash
 	versions []followedVersion
 	whole    []shadow.SetChange // of what is coming
@@ -125,23 +125,20 @@ func (ss *Sets) FollowSets(x *shadow.Sets) {
 }
 
 // change carries changes out in the sets.
-func (f *followed) change(m *subscribe.Matcher, changes []shadow.SetChange) matcherEdits {
-	edits := matcherEdits{}
+func (f *followed) change(m *subscribe.Matcher, changes []shadow.SetChange) subscriptions.Edits {
+	edits := subscriptions.Edits{}
 	for _, c := range changes {
 		if f.keys[c.Handle] == nil || c.Whole {
 			f.hashes[c.Handle] = map[string]api.Hash{}
 		}
-		in := &install{Install: &api.Install{Handle: c.Handle, Whole: c.Whole, Drop: c.Drop, Put: c.Put}, ends: c.Ends}
-		for _, sub := range c.Put {
-			program, problem := m.CompileFor(sub.Subscription, sub.Allowed)
-			if problem != nil { // so it did at the active, which has told it
-				in.programs = append(in.programs, nil)
-				continue
+		change := subscriptions.NewChange(&api.Install{Handle: c.Handle, Whole: c.Whole, Drop: c.Drop, Put: c.Put})
+		change.Ends = c.Ends
+		for i, sub := range c.Put {
+			if change.Compile(m, i) == nil { // the active has reported a failure
+				f.hashes[c.Handle][sub.ID] = sub.Hash()
 			}
-			in.programs = append(in.programs, program)
-			f.hashes[c.Handle][sub.ID] = sub.Hash()
 		}
-		if edits.apply(f.keys, in); c.Ends {
+		if f.keys.Apply(&change, edits); c.Ends {
 			delete(f.hashes, c.Handle)
 		}
 	}
@@ -176,7 +173,7 @@ func (f *followed) program(h api.Handle, sub *api.Subscription) *subscribe.Subsc
 	if f.keys[h] == nil || f.hashes[h][sub.ID] != bare([]*api.Subscription{sub})[0].Hash() {
 		return nil
 	}
-	return smallmap.Get(&f.keys[h].members, sub.ID)
+	return f.keys.Find(h, sub.ID)
 }
 
 // tellArguments sends the standby the arguments that other brokers ask for. It evaluates them

@@ -3,13 +3,12 @@ package warnings
 
 import (
 	"maps"
-	"slices"
-	"strings"
 	"time"
 
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots"
+	"callboard/bridge/subscriptions"
 	"callboard/internal/concurrent"
 	"callboard/internal/wake"
 	"callboard/subscribe"
@@ -87,8 +86,7 @@ func (wr *Warner) Add(to *Client, message any) any {
 			break
 		}
 		odometry := wr.Robots.OdometryWarning(w.program)
-		all := slices.Concat([]string{m.Warning}, w.program.Warnings(), []string{odometry, fieldWarning(wr.Robots, w.program)})
-		m.Warning = strings.Join(slices.DeleteFunc(all, func(s string) bool { return s == "" }), "; ")
+		subscriptions.AddWarnings(m, w.program, odometry, wr.Robots.UnknownFields(w.program.CustomFields()))
 		if w.answer = nil; odometry == "" && (w.program.UsesWorldFrame() || w.program.UsesProximity()) {
 			w.answer, recheck = m, true
 		}
@@ -99,14 +97,4 @@ func (wr *Warner) Add(to *Client, message any) any {
 		wake.Signal(wr.recheck)
 	}
 	return message
-}
-
-// fieldWarning names a subscription's custom fields that nobody has published, or returns "".
-func fieldWarning(local *robots.Robots, program *subscribe.Subscription) string {
-	const named = 8
-	unknown := local.UnknownFields(program.CustomFields())
-	if len(unknown) == 0 {
-		return ""
-	}
-	return "nobody has published custom." + strings.Join(unknown[:min(len(unknown), named)], ", custom.") + " yet"
 }

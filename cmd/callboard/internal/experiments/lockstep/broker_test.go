@@ -96,9 +96,16 @@ func startBroker(t *testing.T) string {
 
 // startLockstep serves the same world and settings without a process.
 func startLockstep(t *testing.T) *Controller {
-	world, settings := testWorld(), testConfig(t)
+	settings := testConfig(t)
+	return startLockstepWith(t, Config{Settings: settings.Robot, Limits: settings.Limits})
+}
+
+func startLockstepWith(t *testing.T, config Config) *Controller {
+	world := testWorld()
 	stepper := must(simdriver.NewStepper(simdriver.Config{World: world}, "three", nil))
-	c := must(open(Config{Stepper: stepper, Settings: settings.Robot, Limits: settings.Limits, Timeout: time.Hour}))
+	config.Stepper = stepper
+	config.Timeout = time.Hour
+	c := must(open(config))
 	c.process = &process{}
 	background(t, func(ctx context.Context) error {
 		defer c.endpoint.close()
@@ -251,6 +258,12 @@ func TestAnswersAsABroker(t *testing.T) {
 		{"overloaded", []string{hello, `{"op":"subscribe","id":"a","condition":"true","robots":["r0"` + strings.Repeat(`,"robot_with_a_long_name"`, 100) + `]}`}},
 		{"control characters", []string{hello, subscription("a\n", "true")}},
 		{`"robots":0`, []string{hello, subscription("a", "laser.min < 1")}},
+		{`"robots":0`, []string{hello, subscription("a", "avg_over(laser.min, 1) < 1")}},
+		{`"robots":1`, []string{hello, subscription("a", `robot == "slow"`)}},
+		{`"sources":[]`, []string{hello, subscription("a", `robot == "nobody"`)}},
+		{"looks like degrees", []string{hello, subscription("a", "position.yaw > 90")}},
+		{"looks like degrees", []string{hello, subscription("a", "imu.yaw > 90")}}, // no robot can match it
+		{"nobody has published custom.unheard yet", []string{hello, subscription("a", "custom.unheard > 1")}},
 		{`"robots":1`, []string{hello, subscription("a", "true"), `{"op":"update","id":"a","robots":["slow"]}`}},
 		{"not_found", []string{hello, `{"op":"update","id":"a","condition":"true"}`}},
 		{"not_found", []string{hello, subscription("a", "true"), `{"op":"unsubscribe","id":"a"}`, `{"op":"unsubscribe","id":"a"}`}},

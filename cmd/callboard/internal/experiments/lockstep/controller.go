@@ -3,7 +3,7 @@
 // unmodified Player programs, which advance it by reading.
 //
 // A broker's own parts check the controller: push the handshake, frames and messages,
-// overlay the sessions, subscriptions and keys, and robots the commands.
+// subscriptions and overlay the sessions, subscriptions and keys, and robots the commands.
 //
 // The caller's goroutine handles all messages, in order and between steps, so a run
 // depends only on what the controller sends. Unless Config.Pace is set, the wall clock only
@@ -27,6 +27,7 @@ import (
 	"callboard/bridge/overlay"
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots"
+	"callboard/bridge/subscriptions"
 	"callboard/player"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
@@ -128,6 +129,7 @@ type Controller struct {
 	lastReadings lastReadings
 
 	clients  map[api.Conn]*client
+	sets     subscriptions.Sets
 	keys     map[subscribe.Key]*client
 	welcomed bool             // a client has said hello
 	stepper  *client          // the client that sent the first step
@@ -165,7 +167,7 @@ func open(cfg Config) (*Controller, error) {
 	}
 	c := &Controller{
 		config: cfg, matcher: matcher, offline: matcher.NewOffline(), blind: node.NewLocalBlindness(matcher),
-		byName: map[string]*robot{}, clients: map[api.Conn]*client{}, keys: map[subscribe.Key]*client{},
+		byName: map[string]*robot{}, clients: map[api.Conn]*client{}, keys: map[subscribe.Key]*client{}, sets: subscriptions.Sets{},
 	}
 	c.offline.CompleteFirst = true // at a broker, robots have readings before a client subscribes
 	c.motion.Settings = cfg.Settings

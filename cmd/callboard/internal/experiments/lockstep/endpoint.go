@@ -112,24 +112,38 @@ func (e *endpoint) Disconnect(conn uint64, how clientapi.Ending) {
 	})
 }
 
-func (e *endpoint) Hello(ctx context.Context, conn uint64, m protocol.Hello, _ clientapi.Grant) error {
+func (e *endpoint) Hello(ctx context.Context, conn uint64, m protocol.Hello, grant clientapi.Grant) error {
 	return e.with(conn, func(from *client) error {
 		from.sender = robots.ConnectionOf(ctx)
+		from.grant = grant
 		e.controller.hello(from, m)
 		return nil
 	})
 }
 
 func (e *endpoint) Subscribe(_ context.Context, conn uint64, m protocol.Subscribe) error {
-	return e.with(conn, func(from *client) error { return e.controller.subscribe(from, m.Subscription) })
+	return e.with(conn, func(from *client) error {
+		in, _, err := e.controller.admission(from).Subscribe(m.Subscription)
+		if err == nil {
+			e.controller.input(from, in)
+		}
+		return err
+	})
 }
 
 func (e *endpoint) Update(_ context.Context, conn uint64, m protocol.Update) error {
-	return e.with(conn, func(from *client) error { return e.controller.update(from, m) })
+	return e.with(conn, func(from *client) error {
+		in, _, err := e.controller.admission(from).Update(m)
+		if err == nil {
+			e.controller.input(from, in)
+		}
+		return err
+	})
 }
 
 func (e *endpoint) Unsubscribe(_ context.Context, conn uint64, m protocol.Unsubscribe) error {
 	return e.with(conn, func(from *client) error {
+		from.loads.Drop(m.ID)
 		e.controller.blind.Remove(conn, m.ID)
 		e.controller.input(from, &api.Unsubscribe{Conn: from.conn, ID: m.ID})
 		return nil

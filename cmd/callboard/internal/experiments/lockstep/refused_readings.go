@@ -2,27 +2,17 @@ package lockstep
 
 import (
 	"context"
-	"math"
 	"slices"
 
+	"callboard/bridge/robots/published"
 	"callboard/player"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 )
 
-// publishedInterfaces maps the interface of a publish message to those of its devices.
-var publishedInterfaces = map[string][]player.Interface{
-	"laser":    {player.InterfaceLaser},
-	"sonar":    {player.InterfaceSonar},
-	"position": {player.InterfacePosition2D, player.InterfacePosition3D},
-	"power":    {player.InterfacePower},
-	"custom":   {player.InterfaceCustom},
-}
-
 type publishedDevice struct {
-	robot  string
-	interf player.Interface
-	index  int
+	robot string
+	published.Device
 }
 
 // lastReadings finds the devices whose publisher's latest reading was refused.
@@ -42,8 +32,8 @@ func (l *lastReadings) noteAnswer(conn uint64, m *protocol.Publish, answer any) 
 		l.publishers = map[publishedDevice]uint64{}
 		l.outdated = map[publishedDevice]bool{}
 	}
-	for _, interf := range publishedInterfaces[m.Interface] {
-		device := publishedDevice{m.Robot, interf, m.Index}
+	for _, named := range published.DevicesOf(m) {
+		device := publishedDevice{m.Robot, named}
 		l.publishers[device] = conn
 		delete(l.outdated, device)
 	}
@@ -51,12 +41,10 @@ func (l *lastReadings) noteAnswer(conn uint64, m *protocol.Publish, answer any) 
 
 // noteRefused outdates the connection's reading of a device, or all of them if the message names none.
 func (l *lastReadings) noteRefused(conn uint64, m *protocol.Publish) {
-	interfaces := publishedInterfaces[m.Interface]
-	namesRobot := m.Robot != "" && len(m.Robot) <= protocol.MaxID
-	namesDevice := namesRobot && interfaces != nil && m.Index >= 0 && m.Index <= math.MaxUint16
+	named := published.DevicesOf(m)
 	for device, publisher := range l.publishers {
-		isNamed := device.robot == m.Robot && device.index == m.Index && slices.Contains(interfaces, device.interf)
-		if publisher == conn && (isNamed || !namesDevice) {
+		isNamed := device.robot == m.Robot && slices.Contains(named, device.Device)
+		if publisher == conn && (isNamed || named == nil) {
 			l.outdated[device] = true
 		}
 	}
@@ -70,7 +58,7 @@ func (l *lastReadings) takeOutdatedEvents(robots []*robot) (all []*player.Device
 	for _, r := range robots {
 		for _, d := range r.devices {
 			isCurrent := d.Annotation.Published && !d.Annotation.Silent
-			if !isCurrent || !l.outdated[publishedDevice{r.name, d.Interf, int(d.Index)}] {
+			if !isCurrent || !l.outdated[publishedDevice{r.name, published.Device{Interface: d.Interf, Index: d.Index}}] {
 				continue
 			}
 			if use, hasReading := subscribe.UseOf(r.session, d.Addr, nil); use.IsEvent || !hasReading {

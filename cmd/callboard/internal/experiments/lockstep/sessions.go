@@ -7,6 +7,7 @@ import (
 	"callboard/bridge/clientapi"
 	"callboard/bridge/overlay"
 	"callboard/bridge/overlay/api"
+	"callboard/bridge/subscriptions"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 )
@@ -22,12 +23,15 @@ const (
 
 // client is one connection of the controller.
 type client struct {
-	conn          api.Conn
-	sender        string // identifies it to the motion owners
-	out           clientapi.Outbox
-	subscriptions []*subscribe.Subscription
-	sequence      string // the source of its notifications, as subscribed has named it
-	seq           uint64 // of the last notification
+	conn     api.Conn
+	sender   string // identifies it to the motion owners
+	out      clientapi.Outbox
+	grant    clientapi.Grant
+	loads    subscriptions.Loads
+	sequence string // the source of its notifications, as subscribed has named it
+	seq      uint64 // of the last notification
+
+	repeatsBlindness bool // while its hello is answered; see protocol.Hello.Blind
 }
 
 // ack checks an acknowledgement. The overlay has not seen the notifications, so it cannot.
@@ -82,9 +86,10 @@ func (c *Controller) input(from *client, in api.Input) {
 			case *api.Close:
 				c.clients[out.Conn].out.Close(out.Code, out.Reason)
 			case *api.Install:
-				queue, installed = append(queue, c.install(from, out)), installed || len(out.Put) > 0
+				queue = append(queue, c.install(out)...)
+				installed = installed || len(out.Put) > 0
 			case *api.Uninstall:
-				c.matcher.Remove(subscribe.Key(out.Handle))
+				c.apply(new(subscriptions.End(out.Handle)))
 				delete(c.keys, subscribe.Key(out.Handle))
 			case *api.Execute:
 				queue = append(queue, c.execute(from, out))
@@ -104,10 +109,7 @@ func (c *Controller) send(to *client, message any) {
 	case *protocol.Welcome:
 		c.welcomed, m.Window = true, window
 	case *protocol.Subscribed:
-		if m.Warning = to.warning(m); len(m.Sources) > 0 {
-			to.sequence = m.Sources[0]
-		}
-		c.track(to, m.ID)
+		c.confirm(to, m)
 		c.expectFirstStep()
 	}
 	c.refusals.note(message)
@@ -115,20 +117,10 @@ func (c *Controller) send(to *client, message any) {
 }
 
 func (c *Controller) hello(from *client, m protocol.Hello) {
-	in := &api.Hello{
-		Conn: from.conn, Client: m.Client, Attachment: m.Attachment, Session: m.Session, Num: m.Num,
-		Window: m.Window, Away: m.Away, Seen: m.Seen, Belief: m.Belief, Tasks: m.Tasks,
-	}
-	load := 0
-	for _, spec := range m.Subscriptions {
-		s, own, p := c.admit(spec, load)
-		if p != nil {
-			in.Refused = append(in.Refused, protocol.Error{ID: spec.ID, Code: p.Code, Message: p.Message, Position: p.Position})
-			continue
-		}
-		in.Subscriptions, load = append(in.Subscriptions, s), load+own
-	}
+	in, _ := c.admission(from).Hello(m)
+	from.repeatsBlindness = m.Blind
 	c.input(from, in)
+	from.repeatsBlindness = false
 }
 
 // keyed returns the task of a command with a key.
