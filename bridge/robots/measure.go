@@ -70,7 +70,7 @@ func (r *Robots) figures(to *metric.Scrape) {
 			}
 		}
 		to.Give(robotSilent, silent, one.Robot)
-		for _, reason := range sortedKeys(one.Skipped) {
+		for _, reason := range sorting.Keys(one.Skipped) {
 			count(robotSkipped, one.Skipped[reason], one.Robot, reason)
 		}
 	}
@@ -80,10 +80,10 @@ func (r *Robots) figures(to *metric.Scrape) {
 		for _, reason := range sorting.Keys(counts.Stops) {
 			count(robotStops, counts.Stops[reason], name, string(reason))
 		}
-		for _, rule := range sortedKeys(counts.Reductions) {
+		for _, rule := range sorting.Keys(counts.Reductions) {
 			count(ruleReduced, counts.Reductions[rule], rule, name)
 		}
-		for _, rule := range sortedKeys(counts.Refusals) {
+		for _, rule := range sorting.Keys(counts.Refusals) {
 			count(ruleRefused, counts.Refusals[rule], rule, name)
 		}
 	}

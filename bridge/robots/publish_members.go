@@ -9,6 +9,7 @@ import (
 	"callboard/bridge/config"
 	"callboard/bridge/robots/published"
 	"callboard/bridge/robots/shadow"
+	"callboard/internal/sorting"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/subscribe"
@@ -129,7 +130,7 @@ func (r *robot) reviewMembership(in *publishedInput, seenBy *subscribe.Session) 
 
 // expectPublished lists the watched devices that a robot which is up lacks, so that they are unknown.
 func (r *robot) expectPublished() {
-	for _, device := range sortedKeys(r.settings().Devices) {
+	for _, device := range sorting.Keys(r.settings().Devices) {
 		number, isCustom := strings.CutPrefix(device, "custom:") // a Player server may provide any other
 		if index, err := strconv.ParseUint(number, 10, 16); isCustom && err == nil && r.isDeclaredByAddress(device) {
 			r.inputFor(player.Addr{Interf: player.InterfaceCustom, Index: uint16(index)}).isMember = true

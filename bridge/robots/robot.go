@@ -126,7 +126,7 @@ func (r *robot) succeed(old *robot) {
 func (r *robot) up(devices []*player.Device) {
 	r.mu.Lock()
 	r.state, r.since, r.devices, r.err = protocol.RobotUp, r.session.now(), devices, nil
-	heard := sortedKeys(r.silent)
+	heard := sorting.Keys(r.silent)
 	clear(r.silent)
 	r.meters = smallmap.Map[device, *meter]{}
 	r.mu.Unlock()
@@ -143,7 +143,7 @@ func (r *robot) up(devices []*player.Device) {
 // tellAgain tells what has become of the robot as if it had just happened.
 func (r *robot) tellAgain() {
 	r.mu.Lock()
-	up, devices, silent, mute := r.state == protocol.RobotUp, r.devices, sortedKeys(r.silent), r.mute
+	up, devices, silent, mute := r.state == protocol.RobotUp, r.devices, sorting.Keys(r.silent), r.mute
 	r.mu.Unlock()
 	if !up {
 		return
@@ -299,5 +299,3 @@ func (r *robot) describe(listed int) Robot {
 	}
 	return out
 }
-
-func sortedKeys[V any](m map[string]V) []string { return sorting.Keys(m) }

@@ -8,6 +8,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"callboard/internal/sorting"
 )
 
 // roster is the sessions and robots that there are at one time. Once others can see it,
@@ -57,7 +59,7 @@ func (all *roster) add(owner *Robots, server Server) error {
 }
 
 func (r *Robots) publish(all *roster) {
-	all.names = sortedKeys(all.byName)
+	all.names = sorting.Keys(all.byName)
 	all.players = slices.DeleteFunc(slices.Clone(all.sessions), func(s *session) bool { return s.client == nil || len(s.robots) == 0 })
 	r.roster.Store(all)
 	r.arrangeWorlds()
@@ -139,7 +141,7 @@ func (r *Robots) replace(ends func(*session) bool, servers []Server) error {
 // replaceLocked requires r.changing.
 func (r *Robots) replaceLocked(ends func(*session) bool, servers []Server) error {
 	for _, server := range servers { // a robot with a Player server has priority
-		r.removePublished(append(sortedKeys(server.Robots), server.Robot))
+		r.removePublished(append(sorting.Keys(server.Robots), server.Robot))
 	}
 	all := r.now().clone()
 	gone := all.remove(ends)

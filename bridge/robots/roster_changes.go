@@ -93,7 +93,7 @@ func (r *Robots) now() *roster {
 			return changed && s.client == nil
 		})
 		all.names = slices.DeleteFunc(slices.Clone(old.names), func(name string) bool { return all.byName[name] == nil })
-		for _, name := range sortedKeys(c.byName) {
+		for _, name := range sorting.Keys(c.byName) {
 			if one := c.byName[name]; one != nil {
 				all.sessions, all.byName[name], all.names = append(all.sessions, one.session), one, append(all.names, name)
 			}

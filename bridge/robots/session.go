@@ -22,6 +22,7 @@ import (
 	"callboard/internal/concurrent"
 	"callboard/internal/repeats"
 	"callboard/internal/smallmap"
+	"callboard/internal/sorting"
 	"callboard/internal/wake"
 	"callboard/player"
 	"callboard/player/client"
@@ -189,7 +190,7 @@ func layoutOf(server Server) layout.Layout {
 	if server.Robots == nil && server.Robot != "" {
 		robots = append(robots, layout.Robot{Name: server.Robot, Patterns: server.Devices})
 	}
-	for _, name := range sortedKeys(server.Robots) {
+	for _, name := range sorting.Keys(server.Robots) {
 		robots = append(robots, layout.Robot{Name: name, Patterns: server.Robots[name]})
 	}
 	return layout.New(robots)

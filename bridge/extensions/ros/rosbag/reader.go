@@ -13,11 +13,10 @@ import (
 	"maps"
 	"strings"
 
-	"callboard/internal/mcap"
-	"callboard/internal/sorting"
-
 	"callboard/internal/bagfile"
+	"callboard/internal/mcap"
 	"callboard/internal/problem"
+	"callboard/internal/sorting"
 )
 
 const (
