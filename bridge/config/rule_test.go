@@ -130,9 +130,6 @@ func TestLimitsDigest(t *testing.T) {
 			t.Errorf("%q: the digest differs: %v", change, got)
 		}
 	}
-	if got := digest("", ""); got != "70bf25c561fe4c27" {
-		t.Errorf("the digest %s is not that of earlier releases", got)
-	}
 	if digest("limit.speed = 0.25", "latch = true") == "" {
 		t.Error("a latch has no digest")
 	}

@@ -20,7 +20,7 @@ func TestAGapThatIsSentAgainCountsOnce(t *testing.T) {
 		{numbers{5, 44}, api.WhyOverflow, 40}, // notifications in flight were evicted after the connection ended
 		{numbers{5, 44}, api.WhyOverflow, 40},
 		{numbers{1, 4}, api.WhyAcknowledged, 40},
-		{numbers{50, 50}, 200, 41}, // a reason of a later release
+		{numbers{50, 50}, 200, 41}, // an invalid reason
 	} {
 		b.countGap(in, c.gap, c.why)
 		if got := b.stats.Lost.Sum(); got != c.want || in.session.lost != c.want {

@@ -60,7 +60,7 @@ func TestOurClientWithPlayer30(t *testing.T) {
 		synctest.Wait()
 		cancel()
 		<-done
-		if rawSize != 100 { // older brokers read only that layout
+		if rawSize != 100 { // brokers read only that layout
 			t.Errorf("the raw reading has %d bytes, want the 100 of Player 3.1", rawSize)
 		}
 	})

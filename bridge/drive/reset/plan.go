@@ -62,11 +62,6 @@ func refusalOfWorld(robot string, world []Member, rights Rights) *protocol.Error
 			return &protocol.ErrorInfo{Code: protocol.Forbidden, Message: why}
 		}
 	}
-	for _, m := range world {
-		if m.IsBlocking && m.IsSimulated {
-			return &protocol.ErrorInfo{Code: m.Refusal.Code, Message: robot + ": its world has other robots, and " + m.Refusal.Message}
-		}
-	}
 	return nil
 }
 

@@ -15,8 +15,6 @@ func TestDecide(t *testing.T) {
 		{Name: "a1", World: "a", Broker: "y", IsSimulated: true},
 		{Name: "real", World: "a", Broker: "z", Refusal: refusal},
 		{Name: "b0", World: "b", Broker: "x", IsSimulated: true},
-		{Name: "c0", World: "c", Broker: "x", IsSimulated: true},
-		{Name: "c1", World: "c", Broker: "old", IsSimulated: true, IsAbsent: true, IsBlocking: true, Refusal: refusal},
 		{Name: "d0", World: "d", Broker: "x", IsSimulated: true},
 		{Name: "d1", World: "d", Broker: "down", IsSimulated: true, IsAbsent: true, Refusal: refusal},
 	}
@@ -32,7 +30,6 @@ func TestDecide(t *testing.T) {
 		{"*", []string{"a0"}, `a0 forbidden;`},
 		{"a*", []string{"a?"}, `a0 forbidden;a1 forbidden;`},
 		{"real", nil, `real conflict;`},
-		{"c0", nil, `c0 conflict;`},
 		{"d*", nil, `d map[x:[d0]] "" 0;d1 conflict;`},
 	} {
 		plans, refused := Decide(protocol.Command{Robot: c.pattern, Name: protocol.CommandReset}, clientapi.Grant{Robots: c.token}, members)

@@ -73,10 +73,8 @@ type Member struct {
 	// Refusal says why it cannot be reset. Only those that the pattern selects are examined.
 	Refusal *protocol.ErrorInfo `json:"refusal,omitempty"`
 
-	Broker string `json:"-"`
-	// IsBlocking says that its broker is running, but cannot take part. Its clients and latches would see the jump.
-	IsBlocking bool `json:"-"`
-	IsAbsent   bool `json:"-"` // its broker has not answered the survey
+	Broker   string `json:"-"`
+	IsAbsent bool   `json:"-"` // its broker has not answered the survey
 }
 
 // Refusal returns the Member.Refusal for an error, which may be nil.

@@ -18,7 +18,7 @@ type Sender struct {
 	// Release marks a stop that ends only this sender's own tied motion.
 	Release bool `json:"release,omitempty"`
 	// Abandons, if set, makes a Release end the sender's velocities without a duration instead,
-	// up to its command with this number. A broker of 0.8 ignores it, and ends none of them.
+	// up to its command with this number.
 	Abandons uint64 `json:"abandons,omitempty"`
 	// Lease, if set, is how long a goal lasts unless the command Renew extends it.
 	Lease time.Duration `json:"lease,omitempty"`

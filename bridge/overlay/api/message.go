@@ -207,7 +207,7 @@ type LinkState struct {
 	Neighbours []BrokerID `wire:"3"` // whose links are up, sorted
 	URL        string     `wire:"4"` // where clients reach the broker; "": not told
 	Costs      []Cost     `wire:"5"` // of the links, in the order of Neighbours; none: each is CostOne
-	Elects     bool       `wire:"6"` // the broker has Config.ElectsRegistry. A broker of 0.8 forwards neither this nor Named
+	Elects     bool       `wire:"6"` // the broker has Config.ElectsRegistry
 	Named      BrokerID   `wire:"7"` // with Elects: the registry that its neighbours are configured with; "": none
 }
 
@@ -465,7 +465,7 @@ type Told struct {
 	Named      []SourceBroker `wire:"10"` // that the session has keys at, if the registry does not know
 	// TakesReplays limits Blind: the client has had no correction and no unacknowledged number there.
 	TakesReplays bool `wire:"13"`
-	// Drained says that no notification waits for the session. A broker of 0.8 never says so.
+	// Drained says that no notification waits for the session.
 	Drained bool `wire:"14"`
 }
 

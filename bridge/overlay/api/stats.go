@@ -52,7 +52,7 @@ type MessageCounts struct {
 // Losses counts numbers by the reason of their gap.
 type Losses [whys]uint64
 
-// Add counts some numbers. A reason that this release does not know counts as WhyLost.
+// Add counts some numbers. An invalid reason counts as WhyLost.
 func (l *Losses) Add(why Why, count uint64) {
 	if why < WhyOverflow || why >= whys {
 		why = WhyLost

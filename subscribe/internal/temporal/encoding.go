@@ -7,7 +7,7 @@ import (
 
 // Encode returns the exact state of a series as triples of little-endian float64:
 // (first, x, y), (last, folded, interruption), then the items. The interruption is 0, or how long
-// after the last sample it has ended. A standby of another release may read it, so the layout must not change.
+// after the last sample it has ended. Standbys read it, so a new layout needs a new protocol version.
 func (s *Series) Encode() []byte {
 	if !s.started {
 		return nil

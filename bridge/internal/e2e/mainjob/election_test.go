@@ -211,7 +211,7 @@ func (e *electorate) wantPreviousGaps(i int, id string, want int) {
 	}
 }
 
-// startBesideNamed links three brokers, of which b0 names itself as the registry, as one of 0.8 does.
+// startBesideNamed links three brokers, of which b0 names itself as the registry.
 // b2 reads the given robot.
 func (e *electorate) startBesideNamed(robot string) {
 	e.start(0, "r0", "b0", 1, 2)

@@ -11,5 +11,5 @@ func TestPollNamesLocalRobots(t *testing.T) {
 	local, _ := peerstest.Robots(t)
 	supplies := &Supplies{Network: peerstest.Alone(t), Robots: local, IdentifySkipped: func([]blind.Robot) {}}
 	supplies.Register()
-	peerstest.ExpectAnswer(t, supplies.Network, NewQuestion(blind.Cursor{}), QuestionPrefix+`{"epoch":"","version":0},"skips":true}`, `"r0"`)
+	peerstest.ExpectAnswer(t, supplies.Network, NewQuestion(blind.Cursor{}), QuestionPrefix+`{"epoch":"","version":0}}`, `"r0"`)
 }

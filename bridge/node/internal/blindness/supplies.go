@@ -124,20 +124,19 @@ func untilMultiple(network *peers.Network, period time.Duration) time.Duration {
 
 // The beginnings of a poll and of its answer in JSON, by which brokers on their route recognize them.
 const (
-	QuestionPrefix = `{"list":"robots","robots":null,"supplies":`
+	QuestionPrefix = `{"robots":null,"supplies":`
 	AnswerPrefix   = `{"epoch":`
 )
 
 // Question asks a broker for the changes of its supplies.
 type Question struct {
 	peers.Scope
-	After      blind.Cursor `json:"supplies"`
-	KnowsSkips bool         `json:"skips,omitempty"` // always set: release 0.8 otherwise reports skips as failures
+	After blind.Cursor `json:"supplies"`
 }
 
 // NewQuestion asks for the changes after a cursor.
 func NewQuestion(c blind.Cursor) *Question {
-	return &Question{After: c, KnowsSkips: true, Scope: peers.Scope{List: "robots"}} // as in QuestionPrefix
+	return &Question{After: c}
 }
 
 // AskSupplies polls a broker once, and returns how long to wait before the next time.

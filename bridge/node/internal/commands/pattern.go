@@ -3,10 +3,8 @@ package commands
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -20,8 +18,6 @@ import (
 type patternPart struct {
 	protocol.PatternResult
 	Fleet []string `json:"fleet,omitempty"` // the matching robots of its fleet
-	// HasOrders is always set. Release 0.8 warns of a broker that leaves it out.
-	HasOrders bool `json:"has_orders,omitempty"`
 }
 
 // patternParts collects the brokers' parts of a command for a pattern.
@@ -30,7 +26,6 @@ type patternParts struct {
 	robots   map[string]protocol.RobotResult
 	answered map[string]bool // by broker, of all that any part knows
 	fleet    []string
-	outdated []string // brokers whose release takes no pattern for the command
 }
 
 // add records a broker's part, or with an error that it has none.
@@ -38,10 +33,6 @@ func (p *patternParts) add(broker api.BrokerID, part patternPart, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.answered[string(broker)] = err == nil
-	if tookPatternForName(err) {
-		p.answered[string(broker)] = true
-		p.outdated = append(p.outdated, string(broker))
-	}
 	p.fleet = append(p.fleet, part.Fleet...)
 	for _, id := range part.Unreachable {
 		if _, known := p.answered[id]; !known {
@@ -53,12 +44,6 @@ func (p *patternParts) add(broker api.BrokerID, part patternPart, err error) {
 			p.robots[r.Robot] = r
 		}
 	}
-}
-
-// tookPatternForName recognizes the answer of release 0.8 to a command for which it takes no pattern.
-func tookPatternForName(err error) bool {
-	problem, ok := errors.AsType[*protocol.Problem](err)
-	return ok && problem.Code == protocol.NotFound && strings.HasPrefix(problem.Message, "no robot is named")
 }
 
 // addUnread adds a failure for each robot of a fleet that no broker has answered for.
@@ -113,7 +98,7 @@ func (rt *Router) commandPattern(ctx context.Context, grant clientapi.Grant, e *
 	for _, id := range others {
 		asking.Go(func() {
 			part, err := rt.forwardPattern(ctx, id, grant, e)
-			if err != nil && !tookPatternForName(err) {
+			if err != nil {
 				rt.Network.Log.Warn("a broker did not confirm a command for a pattern", "broker", id, "command", e.Name, "error", err)
 			}
 			parts.add(id, part, err)
@@ -131,7 +116,7 @@ func (rt *Router) commandPattern(ctx context.Context, grant clientapi.Grant, e *
 	} else if release != nil && len(parts.unreachable()) > 0 {
 		warnings = append(warnings, "the release failed for a robot, so it will not reach the brokers that are down; send it again")
 	}
-	if len(parts.unreachable())+len(parts.outdated) > 0 {
+	if len(parts.unreachable()) > 0 {
 		rt.addUnconfirmed(ctx, grant, e.Command, &parts)
 	}
 	result := protocol.PatternResult{Robots: []protocol.RobotResult{}, Unreachable: parts.unreachable(), Warnings: warnings}
@@ -160,19 +145,13 @@ func (rt *Router) answerPattern(ctx context.Context, grant clientapi.Grant, e en
 func (rt *Router) addUnconfirmed(ctx context.Context, grant clientapi.Grant, m protocol.Command, parts *patternParts) {
 	ctx, cancel := context.WithTimeout(ctx, 2*peers.ListTime) // a stalled store delays lists
 	defer cancel()
-	known, unlisted, err := rt.AllRobots(ctx, grant) // without a list, the result still names the brokers
-	for _, id := range parts.outdated {
-		parts.answered[id] = err == nil && !slices.Contains(unlisted, api.BrokerID(id))
-	}
+	known, _, _ := rt.AllRobots(ctx, grant) // without a list, the result still names the brokers
 	for _, entry := range known {
 		name := entry.Robot.Robot
 		if !parts.isUnread(name) || entry.Published || !m.Matches(name) {
 			continue
 		}
 		why := name + ": broker " + entry.Broker + " is unreachable and has not confirmed the " + m.Name
-		if slices.Contains(parts.outdated, entry.Broker) {
-			why = name + ": broker " + entry.Broker + " is of an older release, which takes no pattern for " + m.Name + "; upgrade it"
-		}
 		parts.robots[name] = protocol.NewRobotResult(name, nil, &protocol.Problem{Code: protocol.Unavailable, Message: why})
 	}
 }
@@ -199,7 +178,6 @@ func (e *envelope) patternTime() time.Duration {
 
 // deliverPattern returns this broker's part.
 func (rt *Router) deliverPattern(ctx context.Context, grant clientapi.Grant, e envelope) (part patternPart, err error) {
-	part.HasOrders = true
 	if lifetime, limited := e.Lifetime(); limited { // one sample of the sender's clock serves all robots
 		issued, err := rt.Clocks.localTime(ctx, e.Origin, e.Time, lifetime)
 		if err != nil {

@@ -104,7 +104,6 @@ func (rt *Router) survey(ctx context.Context, step reset.Step, ask reset.Ask) (m
 	}
 	within, cancel := context.WithTimeout(ctx, step.Within+reset.Grace/2)
 	defer cancel()
-	var outdated []string
 	var mu sync.Mutex
 	var asking sync.WaitGroup
 	for _, id := range append(others, rt.Network.ID) {
@@ -112,9 +111,7 @@ func (rt *Router) survey(ctx context.Context, step reset.Step, ask reset.Ask) (m
 			report, err := ask(within, string(id), step)
 			mu.Lock()
 			defer mu.Unlock()
-			if err != nil && protocol.ProblemOf(err).Code == protocol.BadMessage {
-				outdated = append(outdated, string(id))
-			} else if err != nil {
+			if err != nil {
 				absent = append(absent, string(id))
 			}
 			for _, m := range report.Members {
@@ -125,14 +122,14 @@ func (rt *Router) survey(ctx context.Context, step reset.Step, ask reset.Ask) (m
 	}
 	asking.Wait()
 	slices.Sort(absent)
-	if len(absent)+len(outdated) > 0 {
-		members = append(members, rt.listUnsurveyed(ctx, absent, outdated)...)
+	if len(absent) > 0 {
+		members = append(members, rt.listUnsurveyed(ctx, absent)...)
 	}
 	return members, absent, nil
 }
 
-// listUnsurveyed returns the known robots of brokers that have not answered, or do not know the question.
-func (rt *Router) listUnsurveyed(ctx context.Context, absent, outdated []string) (members []reset.Member) {
+// listUnsurveyed returns the known robots of brokers that have not answered.
+func (rt *Router) listUnsurveyed(ctx context.Context, absent []string) (members []reset.Member) {
 	ctx, cancel := context.WithTimeout(ctx, 2*peers.ListTime)
 	defer cancel()
 	known, _, _ := rt.AllRobots(ctx, clientapi.Grant{}) // without a list, the result still names the absent brokers
@@ -141,9 +138,6 @@ func (rt *Router) listUnsurveyed(ctx context.Context, absent, outdated []string)
 		switch {
 		case entry.Published:
 			m = reset.Member{Name: m.Name, World: m.World, Broker: m.Broker, IsPublished: true}
-		case slices.Contains(outdated, entry.Broker):
-			m.IsBlocking = true
-			m.Refusal = &protocol.ErrorInfo{Code: protocol.Conflict, Message: "broker " + entry.Broker + " is of an earlier release, which has no reset; upgrade it"}
 		case slices.Contains(absent, entry.Broker):
 			m.Refusal = &protocol.ErrorInfo{Code: protocol.Unavailable, Message: m.Name + ": broker " + entry.Broker + " is unreachable and has not confirmed the reset"}
 		default:

@@ -60,10 +60,6 @@ func New(c Config) *Router {
 }
 
 func (rt *Router) answer(ctx context.Context, q *question) ([]byte, error) {
-	if q.Command.Name == protocol.CommandReset { // a broker of 0.8 has forwarded it
-		result, err := rt.commandReset(ctx, clientapi.Grant{Robots: q.Robots}, &q.Command)
-		return protocol.Object(result), err
-	}
 	if !q.Command.HasPattern() {
 		result, err := rt.deliverNamed(ctx, &q.Command)
 		return protocol.Object(result), err

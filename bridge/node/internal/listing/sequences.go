@@ -19,9 +19,8 @@ const sequencesTime = 5 * time.Second
 
 // Numbering is how far one broker has numbered a client's notifications.
 type Numbering struct {
-	Broker      string       `json:"broker"`
-	Sequences   []LastNumber `json:"sequences"`
-	Unsupported bool         `json:"unsupported,omitempty"` // the broker is too old to answer
+	Broker    string       `json:"broker"`
+	Sequences []LastNumber `json:"sequences"`
 }
 
 // LastNumber is the present end of a sequence, at its source.
@@ -78,9 +77,6 @@ func (l *Lists) numberingOf(ctx context.Context, id api.BrokerID, client string,
 	ctx, cancel := context.WithTimeout(ctx, sequencesTime)
 	defer cancel()
 	body, err := l.Network.Ask(ctx, id, "", peers.Scope{List: protocol.SequencesOf + client, Robots: grant.Robots, Token: grant.Token})
-	if err != nil && protocol.ProblemOf(err).Code == protocol.BadMessage {
-		return &Numbering{Broker: string(id), Sequences: []LastNumber{}, Unsupported: true}
-	}
 	var numbering Numbering
 	if err != nil || json.Unmarshal(body, &numbering) != nil {
 		return nil

@@ -10,8 +10,8 @@ import (
 	"callboard/subscribe/protocol"
 )
 
-// Scope is embedded in every question, beside the key of its feature. A broker that does not know
-// that key answers List.
+// Scope is embedded in every question, beside the key of its feature. A question without
+// such a key asks for List.
 type Scope struct {
 	List   string   `json:"list,omitempty"`
 	Robots []string `json:"robots"`           // what the asker's token allows; null: all

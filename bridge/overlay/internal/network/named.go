@@ -7,7 +7,6 @@ import (
 )
 
 // A broker that elects the registry announces the one that its neighbours are configured with (G5).
-// They cannot do that themselves, because they may run release 0.8.
 
 func (b *Network) noteNamed(neighbour, registry api.BrokerID) {
 	if b.Config.ElectsRegistry && registry != "" {

@@ -129,7 +129,6 @@ func (b *Network) learn(s *api.LinkState, from api.BrokerID) {
 			b.numberOwnState(s.Number + 1)
 		}
 		return
-	case old != nil && old.Number == s.Number && s.Elects && !old.Elects: // the first copy came through a broker of 0.8
 	case old != nil && old.Number >= s.Number:
 		if old.Number == s.Number {
 			b.topology.Refresh(s.Broker, b.Now())

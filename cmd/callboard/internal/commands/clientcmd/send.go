@@ -151,10 +151,6 @@ func commandInTime(ctx context.Context, client *callboard.Client, command callbo
 	if errors.Is(err, context.DeadlineExceeded) {
 		return nil, fmt.Errorf("no answer to %s within %s: the command may or may not have been executed", command.Name, cmdclient.AnswerTime)
 	}
-	// A broker of 0.8 takes the pattern for a name.
-	if err != nil && command.Name == protocol.CommandReset && command.HasPattern() && strings.Contains(err.Error(), "no robot is named") {
-		return nil, errors.New("the broker is of an earlier release, which has no reset; upgrade it")
-	}
 	return result, err
 }
 

@@ -154,8 +154,6 @@ type watcher struct {
 	saved   chan struct{}     // closed once the file has the subscription
 	pipe    pipeReader        // of stdout
 
-	warnOnce func() // of the session that this one replaces; nil if none was found
-
 	broker  string // that it hangs on, or did last
 	reached bool   // a broker took it
 }
@@ -373,7 +371,7 @@ func (w *watcher) handle(event callboard.Event, end context.CancelCauseFunc) {
 		}
 	case *callboard.Gap:
 		if e.Source == callboard.PreviousSession {
-			w.warnOfDiscard(e)
+			w.note("warning: %s; %s", e.Why, resumeAdvice)
 			return
 		}
 		if e.To == nil {

@@ -9,7 +9,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"callboard/bridge/node"
@@ -17,7 +16,6 @@ import (
 	"callboard/cmd/callboard/internal/commands/cmdclient"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/commands/sessionfile"
-	"callboard/internal/phrase"
 	"callboard/internal/problem"
 	"callboard/subscribe/protocol"
 )
@@ -147,15 +145,12 @@ func (w *watcher) awaitRead(ctx context.Context, end context.CancelCauseFunc) bo
 	return err == nil
 }
 
-// dialOnce connects, and warns if the client's earlier session has expired or is replaced.
+// dialOnce connects, and warns if the session to resume has expired.
 func (w *watcher) dialOnce(ctx context.Context, config callboard.Config) (*callboard.Client, error) {
-	id := config.Client
-	if w.resumed {
-		config.Resume = new(w.session.State())
-		id = config.Resume.Client
-	} else if id == "" {
+	if !w.resumed {
 		return callboard.Dial(ctx, config)
 	}
+	config.Resume = new(w.session.State())
 	probe, probeErr := callboard.Dial(ctx, callboard.Config{
 		Anonymous: true, Brokers: config.Brokers, Token: config.Token, TLS: config.TLS, ConnectTimeout: config.ConnectTimeout,
 		Dial: config.Dial, Jitter: config.Jitter,
@@ -165,24 +160,15 @@ func (w *watcher) dialOnce(ctx context.Context, config callboard.Config) (*callb
 	}
 	var earlier *node.Subscription
 	if probeErr == nil {
-		earlier, probeErr = findSubscription(ctx, probe, id)
+		earlier, probeErr = findSubscription(ctx, probe, config.Resume.Client)
 		probe.Close()
 	}
-	w.expired = w.resumed && probeErr == nil && earlier == nil
-	var warn func()
-	if !w.resumed && (probeErr != nil || earlier != nil) {
-		warn = sync.OnceFunc(func() { w.warnOfReplacement(id, earlier, probeErr) })
-	}
-	w.warnOnce = warn // the gap can arrive before Dial returns
+	w.expired = probeErr == nil && earlier == nil
 	client, err := callboard.Dial(ctx, config)
 	if err != nil {
 		return nil, err
 	}
-	if w.resumed {
-		w.warnOfExpiry(config.Resume, probeErr)
-	} else if warn != nil {
-		warn()
-	}
+	w.warnOfExpiry(config.Resume, probeErr)
 	return client, nil
 }
 
@@ -203,33 +189,6 @@ func (w *watcher) warnOfExpiry(state *callboard.State, probeErr error) {
 	} else if probeErr != nil && !knowsSource(state) {
 		w.note("notifications may be missing: cannot check whether the session has expired: %v", probeErr)
 	}
-}
-
-// warnOfReplacement is needed because a broker of 0.8 discards a session's notifications without a gap.
-func (w *watcher) warnOfReplacement(id string, earlier *node.Subscription, probeErr error) {
-	if probeErr != nil {
-		w.note("warning: discarding any notifications that wait for client %q (cannot count them: %v); %s", id, probeErr, resumeAdvice)
-		return
-	}
-	waiting := 0
-	for _, sequence := range earlier.Sequence {
-		waiting += sequence.Sent + sequence.Waiting
-	}
-	discarded := "any notifications in flight"
-	if waiting > 0 {
-		discarded = phrase.Plural(waiting, "waiting notification")
-	}
-	w.note("warning: replacing the session of client %q at %s, and discarding %s; %s", id, earlier.Broker, discarded, resumeAdvice)
-}
-
-// warnOfDiscard reports the gap of the previous session. It shares one warning with dialOnce.
-func (w *watcher) warnOfDiscard(gap *callboard.Gap) {
-	if w.warnOnce == nil {
-		w.note("warning: %s; %s", gap.Why, resumeAdvice)
-		return
-	}
-	w.warnOnce()
-	w.warnOnce = nil
 }
 
 // isOverloaded reports whether a broker has no room for a client. It may still let one replace its session.

@@ -210,10 +210,9 @@ func TestWatchWarnsOfDiscardedNotifications(t *testing.T) {
 		a.out.Lacks("warning")
 		a.publish("oven", 5)
 		_, out := b.Start("watch", commandtest.AnyNumber, "--client", "me", "--broker", b.ws)
-		// The count comes from a list, which a broker of 0.8 also answers.
-		out.Await(1, `warning: .*"me" at b0, and discarding 5 waiting notifications; --resume`)
+		out.Await(1, `warning: .*notifications that waited there were discarded; --resume`)
 		out.Await(1, "watching")
-		time.Sleep(time.Minute) // simulated; the broker's own report arrives meanwhile
+		time.Sleep(time.Minute) // simulated
 		if warnings := out.Find("warning: "); len(warnings) != 1 {
 			t.Errorf("watch warned %d times, want once", len(warnings))
 		}

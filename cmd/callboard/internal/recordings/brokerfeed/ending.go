@@ -27,9 +27,8 @@ const endOfSequence = math.MaxUint64
 // had assigned when it was asked. Later ones are left out, so that all robots end together.
 type ending struct {
 	*brokerSource
-	last        map[string]uint64 // by source, once its broker has answered
-	unsupported map[string]bool   // brokers that are too old to answer
-	isAnswered  bool              // the client's own broker has replied
+	last       map[string]uint64 // by source, once its broker has answered
+	isAnswered bool              // the client's own broker has replied
 
 	// Until that reply, it is unknown which events belong to the recording.
 	held []heldEvent
@@ -51,7 +50,7 @@ func (b *brokerSource) awaitEnd(ctx context.Context) {
 	defer cancel()
 	b.stoppedAt = time.Now()
 	e := &ending{
-		brokerSource: b, last: map[string]uint64{}, unsupported: map[string]bool{},
+		brokerSource: b, last: map[string]uint64{},
 		deadline: time.Now().Add(patience), giveUp: time.AfterFunc(patience, cancel),
 	}
 	defer e.giveUp.Stop()
@@ -138,7 +137,7 @@ func (e *ending) lateBrokers() map[string]time.Time {
 	late := map[string]time.Time{}
 	for source := range e.received {
 		broker := brokerOf(source)
-		if !e.isPending(source) || e.unsupported[broker] {
+		if !e.isPending(source) {
 			continue
 		}
 		missingFrom := e.completeUntil(source)
@@ -165,13 +164,7 @@ func (e *ending) logProgress() {
 func (e *ending) takeReply(reply lastNumbers) {
 	e.isAnswered = true
 	session := e.client.State().Session
-	if reply.isUnsupported {
-		for source := range e.received {
-			e.unsupported[brokerOf(source)] = true
-		}
-	}
 	for _, answer := range reply.brokers {
-		e.unsupported[answer.Broker] = answer.Unsupported
 		for _, sequence := range answer.Sequences {
 			if _, isKnown := e.last[sequence.Source]; !isKnown && sequence.Session == session {
 				e.last[sequence.Source] = sequence.Last
@@ -229,16 +222,6 @@ func (e *ending) isComplete() bool {
 
 // report marks the robots of the brokers whose last readings have not arrived.
 func (e *ending) report() {
-	old := map[string]bool{}
-	for source := range e.received {
-		if broker := brokerOf(source); e.isPending(source) && e.unsupported[broker] {
-			old[broker] = true
-		}
-	}
-	if len(old) > 0 {
-		e.log.Warn("the end of the recording is unconfirmed, because a broker of 0.8 does not report its last readings; upgrade it",
-			"brokers", strings.Join(slices.Sorted(maps.Keys(old)), " "))
-	}
 	late := e.lateBrokers()
 	if len(late) == 0 {
 		return

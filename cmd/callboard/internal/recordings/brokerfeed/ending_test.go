@@ -9,7 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"callboard/bridge/node"
 	"callboard/bridge/recording"
 	callboard "callboard/clients/go"
 	"callboard/internal/testing/memnet"
@@ -182,23 +181,6 @@ func TestTheMissingEndOfUnknownRobotsConcernsAll(t *testing.T) {
 	source.markMissingEnd("b1", time.Unix(1e9, 0))
 	if got := strings.Join(recording.DescribeLosses(losses.All()), "; "); !strings.HasPrefix(got, "the last readings of near may be missing") {
 		t.Errorf("the losses are %q", got)
-	}
-}
-
-func TestAnOldBrokerLeavesTheEndUnconfirmed(t *testing.T) {
-	for _, reply := range []lastNumbers{{isUnsupported: true}, {brokers: []node.Numbering{{Broker: "b0", Unsupported: true}}}} {
-		rig.Simulate(t, func(t *testing.T) {
-			r := rig.Of(t)
-			log := r.NewLog("recorder")
-			source := NewFeed(r.Client(r.Broker("b0", "")), nil, log.Logger()).source
-			source.noteSource("b0.1")
-			e := &ending{brokerSource: source, unsupported: map[string]bool{}}
-			e.takeReply(reply)
-			e.report()
-			if !e.isComplete() || !strings.Contains(log.String(), "unconfirmed") {
-				t.Errorf("after %+v: complete %v, and the log is %q", reply, e.isComplete(), log)
-			}
-		})
 	}
 }
 

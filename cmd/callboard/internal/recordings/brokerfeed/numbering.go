@@ -3,7 +3,6 @@ package brokerfeed
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"slices"
 	"time"
 
@@ -24,11 +23,10 @@ const maxReplyTime = 6 * time.Second
 
 // lastNumbers is a reply of the client's broker.
 type lastNumbers struct {
-	askedAt       time.Time
-	took          time.Duration
-	brokers       []node.Numbering
-	unlisted      []string // brokers that are reachable, but have not answered in time
-	isUnsupported bool
+	askedAt  time.Time
+	took     time.Duration
+	brokers  []node.Numbering
+	unlisted []string // brokers that are reachable, but have not answered in time
 }
 
 // askForLastNumbers asks until ctx ends, since a broker that is unreachable may return.
@@ -38,17 +36,11 @@ func askForLastNumbers(ctx context.Context, client *callboard.Client, interval t
 		list, unlisted, err := client.ListPartial(ctx, protocol.SequencesOf+client.ID())
 		reply.took = time.Since(reply.askedAt)
 		reply.unlisted = unlisted
-		if refusal, ok := errors.AsType[*callboard.Error](err); ok {
-			reply.isUnsupported = refusal.Code == protocol.BadMessage
-		}
-		if reply.isUnsupported || err == nil && json.Unmarshal(list, &reply.brokers) == nil {
+		if err == nil && json.Unmarshal(list, &reply.brokers) == nil {
 			select {
 			case replies <- reply:
 			case <-ctx.Done():
 			}
-		}
-		if reply.isUnsupported {
-			return
 		}
 		select {
 		case <-time.After(interval - time.Since(reply.askedAt)):
