@@ -418,7 +418,7 @@ func (b *edge) welcome(s *session) {
 	owner, client := api.ClientOf(s.client)
 	s.conn.welcomed = true
 	b.send(s.conn.id, &protocol.Welcome{
-		Op: protocol.OpWelcome, Broker: string(b.cfg.ID), Client: client, Session: api.SessionWord(owner, s.birth), Attachment: s.epoch.Attachment,
+		Op: protocol.OpWelcome, Protocol: protocol.Version, Broker: string(b.cfg.ID), Client: client, Session: api.SessionWord(owner, s.birth), Attachment: s.epoch.Attachment,
 		Heartbeat: float64(b.cfg.Heartbeat) / float64(api.Second), Window: s.conn.window, Brokers: b.attachable(),
 	})
 }

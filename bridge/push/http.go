@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/netip"
 	"slices"
+	"strconv"
 	"strings"
 
 	"callboard/bridge/clientapi"
@@ -84,7 +85,15 @@ func (s *Server) handler() http.Handler {
 	if s.config.Page != nil {
 		mux.Handle("GET /", s.ours(s.allowed(page(cacheableFiles(s.config.Page), s.connectSources))))
 	}
-	return s.routeUpgrades(s.shareAPI(mux))
+	return s.routeUpgrades(withVersion(s.shareAPI(mux)))
+}
+
+// withVersion lets the commands recognize a broker that is too old for them.
+func withVersion(next http.Handler) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set(protocol.VersionHeader, strconv.Itoa(protocol.Version))
+		next.ServeHTTP(w, r)
+	})
 }
 
 func (s *Server) scenario(w http.ResponseWriter, r *http.Request) {

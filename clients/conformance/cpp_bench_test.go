@@ -53,7 +53,7 @@ func cpuSeconds(b *testing.B, url, program string, args ...string) float64 {
 // scanFeed plays a broker that sends scans as fast as its window allows.
 func scanFeed(count, beams int) http.HandlerFunc {
 	const window = 256
-	const welcome = `{"op":"welcome","broker":"b1","session":"one","attachment":1,"heartbeat":60,"window":%d}`
+	const welcome = `{"op":"welcome","protocol":2,"broker":"b1","session":"one","attachment":1,"heartbeat":60,"window":%d}`
 	const notify = `{"op":"notify","source":"b1.1765","seq":%d,"robot":"r0","interface":"laser","index":0,"time":%[1]d.5,` +
 		`"subscriptions":[{"id":"near"}],"reading":{"angle_min":-1.57,"min":0.5,"max":7.9,"front":1.25,"count":%d,"ranges":[%s]}}`
 	ranges := make([]string, beams)
@@ -119,7 +119,7 @@ func confirmResume(w http.ResponseWriter, r *http.Request) {
 		if message.Op != "hello" {
 			continue
 		}
-		socket.WriteJSON(object{"op": "welcome", "broker": "b1", "session": "one", "attachment": 2, "heartbeat": 60})
+		socket.WriteJSON(object{"op": "welcome", "protocol": 2, "broker": "b1", "session": "one", "attachment": 2, "heartbeat": 60})
 		for _, subscription := range message.Subscriptions {
 			socket.WriteJSON(object{"op": "subscribed", "id": subscription.ID})
 		}

@@ -219,7 +219,7 @@ func args[T any](c call) (v T) {
 func code(err error) string {
 	for kind, known := range map[string]error{
 		"aborted":    context.Canceled,
-		"taken_over": callboard.ErrTakenOver, "lost": callboard.ErrLost, "overtaken": callboard.ErrOvertaken,
+		"taken_over": callboard.ErrTakenOver, "lost": callboard.ErrLost, "overtaken": callboard.ErrOvertaken, "old_broker": callboard.ErrOldBroker,
 	} {
 		if errors.Is(err, known) {
 			return kind

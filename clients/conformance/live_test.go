@@ -31,7 +31,7 @@ func TestLiveSteps(t *testing.T) {
 var liveOpening = []step{
 	{who: "a", verb: "accept"},
 	{who: "a", verb: "<", rest: "hello"},
-	{who: "a", verb: ">", rest: `welcome {"attachment": 1, "streams": true}`},
+	{who: "a", verb: ">", rest: `welcome {"attachment": 1}`},
 	{who: "a", verb: "<", rest: "subscribe"},
 	{who: "a", verb: ">", rest: "subscribed"},
 	{who: "a", verb: "<", rest: "subscribe"},

@@ -52,7 +52,7 @@ func twoSteps(t *testing.T, last string) http.HandlerFunc {
 			case err != nil:
 				return
 			case m.Op == protocol.OpHello:
-				send(`{"op":"welcome","broker":"b","session":"s","attachment":1,"heartbeat":60}`)
+				send(`{"op":"welcome","protocol":2,"broker":"b","session":"s","attachment":1,"heartbeat":60}`)
 			case m.Op == protocol.OpStep && first:
 				first = false
 				for i := range 1000 {

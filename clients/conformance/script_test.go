@@ -163,7 +163,7 @@ func messages(op, rest string, defaults object) ([]object, error) {
 func defaults(op string) object {
 	switch op {
 	case "welcome":
-		return object{"broker": "b1", "session": "one", "heartbeat": 3600, "window": 1024, "brokers": []any{}}
+		return object{"protocol": 2, "broker": "b1", "session": "one", "heartbeat": 3600, "window": 1024, "brokers": []any{}}
 	case "notify":
 		return object{"source": "s1", "robot": "r0", "interface": "laser", "index": 0, "time": 1, "subscriptions": []any{object{"id": "near"}}, "reading": object{"min": 0.5}}
 	case "subscribed":

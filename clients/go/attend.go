@@ -90,6 +90,9 @@ func (c *Client) welcome(conn *connection, op string, text []byte, tried uint64)
 	if err := decode(text, &w, checkWelcome); err != nil {
 		return fmt.Errorf("broker %s: welcome: %w", conn.url, err)
 	}
+	if w.Protocol < protocol.Version {
+		return fmt.Errorf("broker %s: %w", conn.url, ErrOldBroker)
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.next != conn || c.leaving {
@@ -109,7 +112,6 @@ func (c *Client) welcome(conn *connection, op string, text []byte, tried uint64)
 		c.sayUnaccepted(conn)
 	}
 	conn.clock.observe(w.Clock, time.Now())
-	conn.streams = w.Streams
 	if attached.Resumed {
 		attached.Handover = c.takeOver(conn, moved, conn.attended)
 	} else {

@@ -162,7 +162,7 @@ func (c *Client) canSend() bool { return c.conn != nil && c.conn.failed == nil }
 func (c *Client) mayOverlap(command Command) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if command.Name == "extend" && (c.conn == nil || !c.conn.streams) {
+	if command.Name == "extend" && c.conn == nil {
 		return false
 	}
 	return command.Name == "velocity" || c.calls.Len() == 0

@@ -10,6 +10,9 @@ import (
 // ErrTakenOver ends Run: another program has attached with this client id.
 var ErrTakenOver = errors.New("callboard: another program has attached with this client id")
 
+// ErrOldBroker reports a broker whose protocol number is too low. Run keeps trying.
+var ErrOldBroker = errors.New("it is of an earlier release than this program; upgrade the broker")
+
 // ErrClosed answers calls after the client's end.
 var ErrClosed = errors.New("callboard: the client is closed")
 

@@ -190,7 +190,7 @@ func welcomeFor(hello protocol.Hello, session string) protocol.Welcome {
 		attachment = *hello.Attachment
 	}
 	return protocol.Welcome{
-		Op: protocol.OpWelcome, Broker: "b1", Client: hello.Client, Session: session,
+		Op: protocol.OpWelcome, Protocol: protocol.Version, Broker: "b1", Client: hello.Client, Session: session,
 		Attachment: attachment, Heartbeat: 1, Window: 1024,
 		Brokers: []protocol.BrokerURL{{ID: "b1", URL: "ws://b1/ws"}},
 	}

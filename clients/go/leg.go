@@ -27,7 +27,6 @@ type leg struct {
 	cursors map[string]protocol.Cursor // of the belief in its hello; nil if that had none
 
 	clock    brokerClock
-	streams  bool              // see protocol.Welcome
 	inFlight map[string]string // keys by ID of the calls that the broker counts, also abandoned ones
 
 	began  time.Time        // when the hand-over to it began

@@ -83,8 +83,8 @@ type roamer struct {
 	retry   *time.Timer
 	waiting bool // for retry
 
-	// logCertificate is false while Dial returns the error, and from a report until the next welcome.
-	logCertificate bool
+	// logObstacle is false while Dial returns the error, and from a report until the next welcome.
+	logObstacle bool
 }
 
 // stayAttached keeps the client attached until ctx ends or going on makes no
@@ -92,7 +92,7 @@ type roamer struct {
 func (c *Client) stayAttached(ctx context.Context, first func(error)) error {
 	r := &roamer{
 		c: c, ctx: ctx, first: first, reports: make(chan report), stopped: make(chan struct{}),
-		backoff: c.config.BackoffMin, retry: time.NewTimer(time.Hour), logCertificate: first == nil,
+		backoff: c.config.BackoffMin, retry: time.NewTimer(time.Hour), logObstacle: first == nil,
 	}
 	r.retry.Stop()
 	r.search("", false)
@@ -137,7 +137,7 @@ func (r *roamer) take(got report) error {
 // welcomed: an attempt has come to its end.
 func (r *roamer) welcomed(a *attempt, conn *connection) {
 	r.current, r.attempt, r.waiting = conn, nil, false
-	r.logCertificate = true
+	r.logObstacle = true
 	r.retry.Stop()
 	if a.move != nil {
 		a.move.answer <- nil
@@ -192,9 +192,13 @@ func (r *roamer) failed(a *attempt, err error) error {
 		if r.first != nil {
 			r.first(err)
 		}
-		if r.logCertificate && errors.As(err, new(*tls.CertificateVerificationError)) {
-			r.logCertificate = false
+		if r.logObstacle && errors.As(err, new(*tls.CertificateVerificationError)) {
+			r.logObstacle = false
 			visibleLogger(r.c.log).Error("a broker's certificate was rejected", "error", err)
+		}
+		if r.logObstacle && errors.Is(err, ErrOldBroker) {
+			r.logObstacle = false
+			visibleLogger(r.c.log).Error("a broker is too old; retrying", "error", err)
 		}
 		r.c.log.Warn("no broker accepted this client, retrying", "wait", r.backoff, "error", err)
 		r.wait()

@@ -515,7 +515,7 @@ export class Client {
 export class CallboardError extends Error {
   /** Of a hold, release or reset that some robots or brokers did not confirm, or of an unconfirmed lock-out. */
   result?: HoldResult;
-  /** As in the protocol, or taken_over, closed, lost, overtaken, bad_certificate. */
+  /** As in the protocol, or taken_over, closed, lost, overtaken, bad_certificate, old_broker. */
   readonly code: string;
   /** In a condition, characters from 1. */
   readonly position: { line: number; column: number } | null;

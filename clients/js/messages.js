@@ -34,6 +34,7 @@ const failure = (v) => absent(v) || (object(v) && string(v.code) && string(v.mes
 /** op → [field, what it has to be, whether it is]. What is wrong elsewhere is the program's. */
 const fields = {
   welcome: [
+    ["protocol", "a non-negative integer", maybeWhole],
     ["clock", "a number", number],
     ["broker", "a string", text],
     ["session", "a string", text],

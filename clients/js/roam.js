@@ -32,7 +32,7 @@ export class Roamer {
   #spared = false; // one look was put off
   #first = null; // {resolve, reject}: of the first round of attempts
   #running = false;
-  #certificateReported = false; // since the last welcome
+  #obstacleReported = false; // since the last welcome
   #listener;
 
   constructor({ config, session, roster, queue, status }) {
@@ -230,7 +230,7 @@ export class Roamer {
     this.#current = connection;
     this.#attempt = null;
     this.#last = connection.url;
-    this.#certificateReported = false;
+    this.#obstacleReported = false;
     const { welcome } = this.#session;
     this.#roster.welcome(connection.url, welcome);
     if (this.#config.sides) this.#listener.attached(connection.url, welcome);
@@ -304,7 +304,7 @@ export class Roamer {
   /** No broker of an attempt took this client. */
   #failed(a, trial) {
     this.#attempt = null;
-    const rejected = trial.errors.find((e) => e.code === "bad_certificate");
+    const rejected = trial.errors.find((e) => e.code === "bad_certificate" || e.code === "old_broker");
     const error = trial.fatal ?? rejected ?? trial.errors[0] ?? unavailable("the client closed the connection");
     a.move?.reject(a.overtaken ? overtaken(a.move) : error);
     if (error.code === "taken_over") return this.#end(error);
@@ -319,8 +319,8 @@ export class Roamer {
     else if (a.move || a.choice) this.#search(null, false);
     else if (trial.fatal && trial.mayEnd) this.#end(error);
     else {
-      if (rejected && !this.#first && !this.#certificateReported) {
-        this.#certificateReported = true;
+      if (rejected && !this.#first && !this.#obstacleReported) {
+        this.#obstacleReported = true;
         console.error(`callboard: ${rejected.message}; retrying`);
       }
       this.#first?.reject(error);

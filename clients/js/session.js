@@ -15,6 +15,7 @@ import { Tasks } from "./tasks.js";
 const maxFirst = 64 << 10; // bytes that a hello may have of a client whose token is not known yet
 const maxUnanswered = 16; // hellos without a number that are remembered
 const unansweredFor = 5 * 60_000; // ms that each is
+const leastProtocol = 2; // of a broker that this library can use
 const defaultWindow = 1024; // if a welcome names none
 const maxSources = 1 << 16; // that a broker may name
 
@@ -249,7 +250,6 @@ export class Session {
    * @param {{name: string}} command
    */
   mayOverlap(command) {
-    if (command.name === "extend" && !this.welcome?.streams) return false;
     return command.name === "velocity" || !this.#commands.isBacklogged;
   }
 
@@ -300,6 +300,10 @@ export class Session {
 
   #taken(m) {
     const resumed = this.#identity.session !== "" && m.session === this.#identity.session;
+    if (!(m.protocol >= leastProtocol)) {
+      const message = `broker ${this.#connection.url} is of an earlier release than this program; upgrade the broker`;
+      return this.#connection.end(new CallboardError({ code: "old_broker", message }));
+    }
     this.#answered();
     const old = this.terms.welcome(this.#connection.url, m);
     if (old) return this.#connection.end(unavailable(old));

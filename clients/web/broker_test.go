@@ -36,6 +36,7 @@ type broker struct {
 	mu        sync.Mutex
 	changed   chan struct{}       // closed and replaced at every change, for wait
 	refusing  bool                // new connections get 503
+	isOld     bool                // its welcome has no protocol number
 	silent    bool                // no heartbeats
 	heartbeat float64             // s, in welcome; four without a word and the page goes
 	sessions  map[string]*session // by client id; those without by one that no client has
@@ -390,8 +391,11 @@ func (b *broker) hello(conn *websocket.Conn, data []byte) *session {
 		key = s.id
 	}
 	b.sessions[key] = s
-	welcome := protocol.Welcome{Op: protocol.OpWelcome, Broker: "fake", Client: m.Client, Session: s.id, Attachment: s.attachment, Heartbeat: b.heartbeat, Window: 1024,
+	welcome := protocol.Welcome{Op: protocol.OpWelcome, Protocol: protocol.Version, Broker: "fake", Client: m.Client, Session: s.id, Attachment: s.attachment, Heartbeat: b.heartbeat, Window: 1024,
 		Brokers: []protocol.BrokerURL{{ID: "fake", URL: b.server.URL}}}
+	if b.isOld {
+		welcome.Protocol = 0
+	}
 	if b.standby != nil {
 		welcome.Sides = []protocol.SideURL{{URL: b.server.URL}, {URL: "ws://127.0.0.1:9/ws"}} // the page must not go there
 	}

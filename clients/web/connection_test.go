@@ -2,6 +2,8 @@ package web_test
 
 import (
 	"context"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/chromedp/chromedp"
@@ -89,6 +91,21 @@ func testClientLock(t *testing.T, chromium context.Context) {
 	if got := value[string](p, storedClient); got != "" {
 		t.Errorf("with a taken lock, the client is %q, want none", got)
 	}
+}
+
+func testOldBroker(t *testing.T, chromium context.Context) {
+	b := newBroker(t, three()...)
+	p := open(t, chromium, b.server.URL)
+	b.attached()
+	b.do(func() { b.isOld = true })
+	b.cut()
+	p.until(`document.querySelector("#connection-text").textContent.includes("of an earlier release")`)
+	p.until(`document.querySelector("#map-empty-text").textContent.includes("Upgrade the broker")`)
+	b.do(func() { b.isOld = false })
+	p.until(`callboard.connection === "attached"`)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.problems = slices.DeleteFunc(p.problems, func(problem string) bool { return strings.Contains(problem, "upgrade the broker") })
 }
 
 func testSilent(t *testing.T, chromium context.Context) {

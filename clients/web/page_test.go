@@ -66,6 +66,7 @@ func TestPage(t *testing.T) {
 		"resume after a lost connection": testResume,
 		"resume after a reload":          testReload,
 		"the client's lock":              testClientLock,
+		"an old broker":                  testOldBroker,
 		"a silent broker":                testSilent,
 		"another takes over":             testTakenOver,
 		"gaps and states":                testGapsAndStates,

@@ -18,6 +18,13 @@ const (
 	SubprotocolPacked = "callboard.v1.packed"
 )
 
+// Version is the broker's protocol number. Raise it, here and in the other three libraries, when
+// clients come to need something that the last release's broker lacks.
+const Version = 2
+
+// VersionHeader has Version in each HTTP response of a broker.
+const VersionHeader = "Callboard-Protocol"
+
 // Limits of one message, in bytes: of a client whose token is not known yet, of a
 // hello whose client has shown one in its request, and of others.
 const (
@@ -243,6 +250,7 @@ type BrokerURL struct {
 // Welcome answers Hello.
 type Welcome struct {
 	Op         string      `json:"op"`
+	Protocol   int         `json:"protocol,omitempty"` // Version; 0 up to release 0.9
 	Broker     string      `json:"broker"`
 	Client     string      `json:"client"`
 	Session    string      `json:"session"`
@@ -256,7 +264,7 @@ type Welcome struct {
 	Sides []SideURL `json:"sides,omitempty"`
 	// Clock is the connection's clock in s, if Hello asked for it.
 	Clock float64 `json:"clock,omitempty"`
-	// Streams says that extensions may be sent without waiting for their replies. It comes with Clock.
+	// Streams comes with Clock. Without it, the libraries of release 0.9 wait for the reply to each extension.
 	Streams bool `json:"streams,omitempty"`
 }
 

@@ -219,8 +219,9 @@ class Roamer {
   void note_failure(const std::string& url, Ending ending) {
     if (ending.code == "taken_over") return session_.end({ending.code, ending.message});
     if (ending.advice == Ending::renumbered && attempt_->renumbered.insert(url).second) return attempt_->untried.push_front(url);
-    // At the start, a bad certificate is a mistake. Later, it may be renewed.
-    if (ending.code == "bad_certificate" && !session_.roster.ever_welcomed()) ending.advice = Ending::give_up;
+    // At the start, these are mistakes. Later, the certificate may be renewed, or the broker upgraded.
+    const bool needs_operator = ending.code == "bad_certificate" || ending.code == "old_broker";
+    if (needs_operator && !session_.roster.ever_welcomed()) ending.advice = Ending::give_up;
     const bool permanent = ending.advice == Ending::give_up;
     if (!permanent && session_.roster.has_welcomed(url)) attempt_->may_give_up = false;
     ending.message = describe(url, ending);

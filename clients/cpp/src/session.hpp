@@ -138,6 +138,8 @@ class Session {
   }
 
   void attach(const Json& welcome) {
+    constexpr std::uint64_t least_protocol = 2;
+    if (counter_field(welcome, "protocol") < least_protocol) throw Error("old_broker", "it is of an earlier release than this program; upgrade the broker");
     const std::uint64_t term = counter_field(welcome, "term");
     if (term > 0 && term < roster.term(url_)) throw Error("unavailable", "this broker is no longer the active side of its pair");
     const bool resumed = identity_.attach(welcome);

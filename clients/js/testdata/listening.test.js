@@ -42,7 +42,7 @@ async function attach(t, config = {}) {
       return result;
     },
   };
-  broker.say({ op: "welcome", broker: "b1", session: "one", attachment: 1, heartbeat: 3600, window: 8, brokers: [] });
+  broker.say({ op: "welcome", protocol: 2, broker: "b1", session: "one", attachment: 1, heartbeat: 3600, window: 8, brokers: [] });
   return { client, broker };
 }
 

@@ -16,7 +16,7 @@ async function dial(t) {
       const m = JSON.parse(text);
       if (m.op !== "hello") sent.push(m);
       const answer = {
-        hello: { op: "welcome", broker: "b1", session: "s", attachment: 1, heartbeat: 3600 },
+        hello: { op: "welcome", protocol: 2, broker: "b1", session: "s", attachment: 1, heartbeat: 3600 },
         subscribe: { op: "subscribed" }, update: { op: "subscribed" }, step: { op: "stepped", step: 1, time: 0.1 },
       }[m.op] ?? { op: "reply", ok: true, key: m.key };
       if (m.op !== "ack") setImmediate(() => this.onmessage?.({ data: JSON.stringify({ id: m.id, ...answer }) }));

@@ -28,7 +28,7 @@ class Socket {
 
   say(message) { this.onmessage({ data: JSON.stringify(message) }); }
 
-  welcome(attachment) { this.say({ op: "welcome", broker: "b1", session: "one", attachment, heartbeat: 3600, brokers: [] }); }
+  welcome(attachment) { this.say({ op: "welcome", protocol: 2, broker: "b1", session: "one", attachment, heartbeat: 3600, brokers: [] }); }
 
   cut() {
     this.readyState = 3;

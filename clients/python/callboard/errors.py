@@ -4,7 +4,7 @@ from typing import Any
 
 
 class CallboardError(Exception):
-    """An error with a code of the protocol, or taken_over, closed, lost, overtaken, bad_certificate.
+    """An error with a code of the protocol, or taken_over, closed, lost, overtaken, bad_certificate, old_broker.
 
     position says where in a condition: {"line": 1, "column": 7}, characters from 1.
     """

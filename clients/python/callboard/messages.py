@@ -102,6 +102,7 @@ Check = Callable[[Any], bool]
 # By op: field, what it has to be, whether it is. What is wrong elsewhere is the program's.
 _FIELDS: dict[str, list[tuple[str, str, Check]]] = {
     "welcome": [
+        ("protocol", "a non-negative integer", _maybe_whole),
         ("clock", "a number", _maybe_number),
         ("broker", "a string", _text),
         ("session", "a string", _text),

@@ -80,7 +80,7 @@ class Roamer:
         self._retry: asyncio.TimerHandle | None = None
         self._watch: asyncio.TimerHandle | None = None
         self._running = False
-        self._certificate_reported = False  # since the last welcome
+        self._obstacle_reported = False  # since the last welcome
         self._listener = Listener(config, self._dial, session.listens, session.terms.of, self._go)
         self.first: asyncio.Future[None] | None = None  # the outcome of the first round of attempts
 
@@ -270,7 +270,7 @@ class Roamer:
         connection.ended = lambda error: self._lost(connection, error)
         self._current, self._attempt, self._last = connection, None, connection.url
         a.connection = None
-        self._certificate_reported = False
+        self._obstacle_reported = False
         welcome = self._session.welcome
         self.roster.welcome(connection.url, welcome)
         self._listener.attached(connection.url, welcome)
@@ -343,7 +343,7 @@ class Roamer:
     def _failed(self, a: Attempt) -> None:
         """No broker of an attempt took this client."""
         self._attempt = None
-        rejected = next((e for e in a.errors if e.code == "bad_certificate"), None)
+        rejected = next((e for e in a.errors if e.code in ("bad_certificate", "old_broker")), None)
         error = a.fatal or rejected or (a.errors[0] if a.errors else unavailable("the client closed the connection"))
         if a.move:
             a.move.refuse(a.move.overtaken() if a.overtaken else error)
@@ -365,8 +365,8 @@ class Roamer:
         elif self.first and not self.first.done():
             self.first.set_exception(error)
         elif self._running:
-            if rejected and not self._certificate_reported:
-                self._certificate_reported = True
+            if rejected and not self._obstacle_reported:
+                self._obstacle_reported = True
                 report(f"callboard: {rejected}; retrying")
             log.warning("no broker accepted this client, retrying: %s", error)
             self._wait()

@@ -28,6 +28,7 @@ from .tasks import Tasks
 from .unread import DEFAULT_WINDOW, Unread
 
 MAX_FIRST = 64 << 10  # bytes that a hello may have of a client whose token is not known yet
+LEAST_PROTOCOL = 2  # of a broker that this library can use
 MAX_SOURCES = 1 << 16  # that a broker may name
 
 
@@ -246,8 +247,6 @@ class Session:
 
     def may_overlap(self, command: Message) -> bool:
         """Reports whether a loop may send further commands before the reply to a velocity or extension."""
-        if command["name"] == "extend" and not self.welcome.get("streams"):
-            return False
         return command["name"] == "velocity" or not self._commands.is_backlogged()  # the queue replaces no others
 
     def is_backlogged(self) -> bool:
@@ -314,6 +313,8 @@ class Session:
 
     def _taken(self, m: Message) -> None:
         assert self._connection
+        if (m.get("protocol") or 0) < LEAST_PROTOCOL:
+            raise CallboardError("old_broker", f"broker {self._connection.url} is of an earlier release than this program; upgrade the broker")
         self.terms.welcome(self._connection.url, m)
         resumed = self._identity.session != "" and m["session"] == self._identity.session
         if not resumed:

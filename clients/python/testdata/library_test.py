@@ -50,7 +50,7 @@ class Broker:
                 case "hello" if m.get("token") == "wrong":
                     await say(op="error", code="unauthorized", message="no such token")
                 case "hello":
-                    await say(op="welcome", broker="b1", client=m["client"], session="one", attachment=1, heartbeat=60, window=9, brokers=[])
+                    await say(op="welcome", protocol=2, broker="b1", client=m["client"], session="one", attachment=1, heartbeat=60, window=9, brokers=[])
                 case "subscribe" if m["condition"] == "true":
                     await say(op="subscribed", id=m["id"], sources=["s"], robots=2)
                     for seq in range(1, 4):

@@ -34,7 +34,7 @@ class Error : public std::runtime_error {
   Error(std::string code, const std::string& message, Json details = Json::object())
       : std::runtime_error(message), code_(std::move(code)), details_(std::move(details)) {}
 
-  // A code of the protocol, or "bad_certificate", "closed", "lost", "overtaken" or "taken_over".
+  // A code of the protocol, or "bad_certificate", "closed", "lost", "old_broker", "overtaken" or "taken_over".
   const std::string& code() const { return code_; }
   // An object that may have the "position" in a condition, or the "result" of a partial failure.
   const Json& details() const { return details_; }

@@ -37,7 +37,8 @@ export class Link {
   }
 
   async #diagnose() {
-    const cause = await diagnose(this.#once);
+    const isOld = this.#client.status.error?.code === "old_broker";
+    const cause = isOld ? text.link.oldBroker : await diagnose(this.#once);
     if (this.#client.status.name === "attached") return;
     this.#cause = cause;
     this.#state(this.#client.status);

@@ -82,6 +82,7 @@ export const text = {
       advice: `Make the reverse proxy forward the Host header with its port, or add ${origin} to broker.origins.`,
     }),
     badHost: (host) => ({ summary: "The broker refuses this host name (HTTP 403)", advice: `Configure tokens, or use ${host} in broker.url.` }),
+    oldBroker: { summary: "The broker is of an earlier release than this web UI", advice: "Upgrade the broker, or reload this tab to get its own web UI." },
     noWebSocket: {
       summary: "The broker answers HTTP, but the WebSocket failed",
       advice: "If there is a reverse proxy, make it forward the Upgrade and Connection headers.",

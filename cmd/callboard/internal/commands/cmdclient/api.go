@@ -8,6 +8,8 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"strconv"
+	"strings"
 
 	callboard "callboard/clients/go"
 	"callboard/cmd/callboard/internal/brokerapi"
@@ -16,6 +18,13 @@ import (
 
 // ErrNoRoute is the answer of a broker that does not have a route.
 var ErrNoRoute = errors.New("the broker has no such route")
+
+// isOldBroker reports whether a response is from a broker with a lower protocol number. Those up to
+// release 0.9 send none, but neither does a proxy, whose own pages are not JSON.
+func isOldBroker(answer *http.Response) bool {
+	version, _ := strconv.Atoi(answer.Header.Get(protocol.VersionHeader)) // 0 without the header
+	return version < protocol.Version && strings.HasPrefix(answer.Header.Get("Content-Type"), "application/json")
+}
 
 // CallAPI makes a request to /api/PATH of a broker. A refusal is a *callboard.Error.
 func CallAPI(ctx context.Context, config callboard.Config, broker, method, path string, body io.Reader) ([]byte, error) {
@@ -32,6 +41,9 @@ func CallAPI(ctx context.Context, config callboard.Config, broker, method, path 
 	text, err := io.ReadAll(io.LimitReader(answer.Body, 1<<20))
 	if err != nil {
 		return nil, fmt.Errorf("broker %s: %w", broker, err)
+	}
+	if isOldBroker(answer) {
+		return nil, fmt.Errorf("broker %s: %w", broker, callboard.ErrOldBroker)
 	}
 	if answer.StatusCode == http.StatusOK {
 		return text, nil

@@ -137,6 +137,9 @@ func Dial(ctx context.Context, config callboard.Config) (*callboard.Client, erro
 // OutOfReach reports whether an attempt failed since no broker answered, which
 // may change.
 func OutOfReach(err error) bool {
+	if errors.Is(err, callboard.ErrOldBroker) {
+		return false
+	}
 	var refused *callboard.Error
 	if errors.As(err, &refused) {
 		return refused.Code == protocol.Unavailable || refused.Code == protocol.Overloaded
@@ -153,6 +156,8 @@ func OutOfReach(err error) bool {
 func ExplainDial(config callboard.Config, err error) error {
 	var refused *callboard.Error
 	switch {
+	case errors.Is(err, callboard.ErrOldBroker): // also beside brokers that are down
+		return err
 	case errors.Is(err, syscall.ECONNREFUSED) && !errors.As(err, new(*tls.CertificateVerificationError)):
 		return fmt.Errorf("no broker answers at %s: is one running? `callboard demo` starts one with robots, `callboard serve` one for yours", strings.Join(config.Brokers, ", "))
 	case errors.As(err, &refused) && refused.Code == protocol.Unauthorized && config.Token == "":

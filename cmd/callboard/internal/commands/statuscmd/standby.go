@@ -174,6 +174,9 @@ func standbyTakeOver(ctx context.Context, env *cmdutil.Env, c *cli.Context, conf
 	if len(config.Brokers) != 1 {
 		return cmdutil.Usagef("%d brokers; expected one --broker, the side that should take over", len(config.Brokers))
 	}
+	if _, err := standing(ctx, config, config.Brokers[0]); errors.Is(err, callboard.ErrOldBroker) { // before it acts
+		return err
+	}
 	if _, err := sideCall(ctx, config, config.Brokers[0], http.MethodPost, "/take-over"); err != nil {
 		return err
 	}
