@@ -39,9 +39,6 @@ var clientUsers = []string{"bridge/extensions/nats/relay", "bridge/extensions/ta
 // libraryImports are all that the Go client and its protocol may import, because users' programs compile them.
 var libraryImports = []string{"subscribe/protocol", "internal/cborhead", "internal/deadline", "internal/decimal", "internal/problem"}
 
-// extensionImports counts the imports of bridge/extensions by the rest of bridge. It may only fall.
-const extensionImports = 11
-
 // pure rooms know no clock, socket, goroutine or file: values in, values out.
 var pure = []string{"cmd/callboard/internal/scenarios/setup", "internal/problem", "internal/charset", "internal/lexer", "bridge/link/adhoc", "bridge/extensions/clip", "internal/smallmap", "bridge/robots/backlog", "bridge/robots/blind", "bridge/robots/explain", "bridge/robots/fairness", "bridge/robots/layout", "bridge/drive/motion", "bridge/link/sendqueue", "bridge/link/multicast", "bridge/overlay", "bridge/extensions/standby", "bridge/robots/why", "subscribe", "sim", "player", "player/xdr", "subscribe/input", "player/iface", "bridge/extensions/ros/messages",
 	"bridge/robots/core", "bridge/robots/judge", "bridge/recording/query", "internal/cborhead", "internal/decimal"}
@@ -87,14 +84,14 @@ func isTestHelper(name string) bool {
 	return strings.HasSuffix(name, "test") || layerOf(name) == "internal/testing"
 }
 
-func isExtension(name string) bool { return strings.HasPrefix(name, "bridge/extensions/") }
+func isExtension(name string) bool { return strings.HasPrefix(name+"/", "bridge/extensions/") }
 
 func isCommandFamily(name string) bool {
 	return path.Dir(name) == "cmd/callboard/internal/commands" && strings.HasSuffix(name, "cmd")
 }
 
+// TestImportsRunOneWay checks the layers, and that below bridge only extensions import extensions.
 func TestImportsRunOneWay(t *testing.T) {
-	var ofExtensions []string
 	for _, p := range packages(t) {
 		importer := strings.TrimPrefix(p.ImportPath, "callboard/")
 		layer := layerOf(importer)
@@ -122,14 +119,10 @@ func TestImportsRunOneWay(t *testing.T) {
 			if isCommandFamily(importer) && isCommandFamily(imported) {
 				t.Errorf("%s imports %s, which is another family of subcommands", importer, imported)
 			}
-			if layer == "bridge" && !isExtension(importer) && isExtension(imported) {
-				ofExtensions = append(ofExtensions, importer+" → "+imported)
+			if strings.HasPrefix(importer, "bridge/") && !isExtension(importer) && isExtension(imported) {
+				t.Errorf("%s imports the extension %s; declare an interface, and let package bridge pass it in", importer, imported)
 			}
 		}
-	}
-	if len(ofExtensions) != extensionImports {
-		t.Errorf("bridge has %d imports of extensions, want %d; remove a new one, or lower the constant:\n%s",
-			len(ofExtensions), extensionImports, strings.Join(ofExtensions, "\n"))
 	}
 }
 

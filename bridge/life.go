@@ -10,6 +10,7 @@ import (
 	"callboard/bridge/config"
 	"callboard/bridge/extensions"
 	"callboard/bridge/extensions/clip/clipwriter"
+	"callboard/bridge/extensions/publishing/hosting"
 	"callboard/bridge/gateway"
 	"callboard/bridge/link"
 	"callboard/bridge/link/multicast/socket"
@@ -110,6 +111,7 @@ func (b *life) newNode(records []api.Record) (*node.Node, error) {
 		Logger:   b.config.Logger,
 	}
 	n.FindsRobots = func() bool { return b.settings.Load().FindsRobots() }
+	n.NewHosting = hosting.New
 	n.DiskOutage = b.store.Outage
 	n.FindsNeighbours = c.Adhoc != nil
 	n.Sides = b.hooks.Sides

@@ -1,5 +1,7 @@
 // Package extensions declares how the standby and NATS plug into a broker. The folders below it
-// hold the extensions themselves, none of which the main job needs.
+// hold the extensions themselves, none of which the main job needs. Only package bridge, the
+// commands and other extensions import them. The packages that call ROS, clips or publishing
+// declare an interface for that, and get its implementation from their caller.
 package extensions
 
 import (

@@ -22,7 +22,7 @@ func (n *Node) Disconnect(c uint64, how clientapi.Ending) {
 	if found := n.conns.find(api.Conn(c)); found != nil {
 		n.hosting.Leave(found.out)
 		if found.feed != nil {
-			n.hosting.Close(found.feed)
+			found.feed.Close()
 		}
 		n.blindness.Disconnect(&found.blind)
 	}

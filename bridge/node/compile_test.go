@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"callboard/bridge/clientapi"
+	"callboard/bridge/extensions/publishing/hosting"
 	"callboard/bridge/link"
 	"callboard/bridge/node/internal/queue"
 	"callboard/bridge/overlay/api"
@@ -298,7 +299,7 @@ func TestStoppedWhileRestoring(t *testing.T) {
 		t.Fatal(err)
 	}
 	store := &disk{appended: make(chan struct{}, 1)}
-	n, err := New(Config{Overlay: api.Config{ID: "b1"}, Matcher: m, Store: store, Restore: make([]api.Record, 10*chunk)})
+	n, err := New(Config{Overlay: api.Config{ID: "b1"}, Matcher: m, NewHosting: hosting.New, Store: store, Restore: make([]api.Record, 10*chunk)})
 	if err != nil {
 		t.Fatal(err)
 	}

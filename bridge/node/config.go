@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"callboard/bridge/link"
+	"callboard/bridge/node/hostapi"
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots/shadow"
 	"callboard/internal/clock"
@@ -78,6 +79,8 @@ type Config struct {
 	Matcher  *subscribe.Matcher // required
 	Topics   []*player.Topic    // of a recording, which subscriptions must fit; nil: any may appear
 
+	// NewHosting makes the service for published robots; required.
+	NewHosting func(hostapi.Config) hostapi.Service
 	// Plan returns the floor plan of a world that is configured here, for other brokers; nil: none.
 	Plan func(world string) ([]byte, bool)
 	// DiskOutage returns why the broker cannot write to its data directory, for lists; nil: it has none.

@@ -6,7 +6,7 @@ import (
 	"sync"
 
 	"callboard/bridge/clientapi"
-	"callboard/bridge/extensions/publishing/hosting"
+	"callboard/bridge/node/hostapi"
 	"callboard/bridge/node/internal/blindness"
 	"callboard/bridge/node/internal/warnings"
 	"callboard/bridge/overlay/api"
@@ -24,7 +24,7 @@ type conn struct {
 
 	isAnonymous bool // set by Hello too
 
-	feed     *hosting.Feed // of that goroutine too; nil until it publishes
+	feed     hostapi.Feed // of that goroutine too; nil until it publishes
 	warnings warnings.Client
 
 	blind    blindness.Client

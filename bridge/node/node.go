@@ -15,7 +15,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"callboard/bridge/extensions/publishing/hosting"
+	"callboard/bridge/node/hostapi"
 	"callboard/bridge/node/internal/blindness"
 	"callboard/bridge/node/internal/commands"
 	"callboard/bridge/node/internal/listing"
@@ -117,7 +117,7 @@ type Node struct {
 	orders       *standing.Orders
 	warner       *warnings.Warner
 	sets         *sets.Sets
-	hosting      *hosting.Service
+	hosting      hostapi.Service
 	members      *membership.Roll
 	commands     *commands.Router
 	arguments    argumentClaims
@@ -129,6 +129,9 @@ type Node struct {
 func New(c Config) (*Node, error) {
 	if c.Matcher == nil {
 		return nil, errors.New("node: no matcher given")
+	}
+	if c.NewHosting == nil {
+		return nil, errors.New("node: no hosting of published robots given")
 	}
 	if c.Logger == nil {
 		c.Logger = slog.New(slog.DiscardHandler)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"callboard/bridge/clientapi"
+	"callboard/bridge/extensions/publishing/hosting"
 	"callboard/bridge/node/internal/queue"
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots"
@@ -93,7 +94,7 @@ func newBench(t testing.TB, store Store) *bench {
 	if err != nil {
 		t.Fatal(err)
 	}
-	n, err := New(Config{Overlay: api.Config{ID: "b1", Heartbeat: 60 * api.Second}, Matcher: m, Store: store}) // no lease ends on a slow machine
+	n, err := New(Config{Overlay: api.Config{ID: "b1", Heartbeat: 60 * api.Second}, Matcher: m, NewHosting: hosting.New, Store: store}) // no lease ends on a slow machine
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 
 	"callboard/bridge/clientapi"
+	"callboard/bridge/extensions/publishing/hosting"
 	"callboard/bridge/node/internal/peers/peerstest"
 	"callboard/bridge/overlay/api"
 	"callboard/subscribe/protocol"
@@ -15,7 +16,7 @@ import (
 func TestCallsBeforeAttach(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		local, matcher := peerstest.Robots(t)
-		n, err := New(Config{Matcher: matcher, Overlay: api.Config{ID: "b1"}})
+		n, err := New(Config{Matcher: matcher, NewHosting: hosting.New, Overlay: api.Config{ID: "b1"}})
 		if err != nil {
 			t.Fatal(err)
 		}

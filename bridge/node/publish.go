@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"callboard/bridge/drive/expiry"
-	"callboard/bridge/extensions/publishing/hosting"
+	"callboard/bridge/node/hostapi"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/node/internal/queue"
 	"callboard/bridge/overlay"
@@ -26,7 +26,7 @@ func (n *Node) Publish(ctx context.Context, conn uint64, m *protocol.Publish) er
 	}
 	c := n.conns.find(api.Conn(conn))
 	if c != nil && c.openFeed(ctx, n) { // or else the connection is closing; without an answer, the client resends
-		n.hosting.Publish(ctx, c.feed, c.grant.Token, m, reading)
+		c.feed.Publish(ctx, c.grant.Token, m, reading)
 	}
 	return nil
 }
@@ -34,7 +34,7 @@ func (n *Node) Publish(ctx context.Context, conn uint64, m *protocol.Publish) er
 // NoteRefusedReading outdates the connection's last event for the device of a refused message.
 func (n *Node) NoteRefusedReading(ctx context.Context, conn uint64, m *protocol.Publish) {
 	if c := n.conns.find(api.Conn(conn)); c != nil && c.openFeed(ctx, n) {
-		n.hosting.NoteInvalid(ctx, c.feed, m)
+		c.feed.NoteInvalid(ctx, m)
 	}
 }
 
@@ -42,7 +42,7 @@ func (n *Node) NoteRefusedReading(ctx context.Context, conn uint64, m *protocol.
 func (c *conn) openFeed(ctx context.Context, n *Node) bool {
 	if c.feed == nil && n.hosting.AwaitReady(ctx) == nil {
 		if session := c.findSession(ctx, n); session != "" {
-			c.feed = hosting.NewFeed(session, c.out)
+			c.feed = n.hosting.NewFeed(session, c.out)
 		}
 	}
 	return c.feed != nil
@@ -57,23 +57,23 @@ func (c *conn) findSession(ctx context.Context, n *Node) string {
 	return session
 }
 
-func newHosting(n *Node) *hosting.Service {
+func newHosting(n *Node) hostapi.Service {
 	heartbeat, session := n.broker.Periods()
 	own := &n.config.Overlay
-	c := hosting.Config{
+	c := hostapi.Config{
 		Broker: &hostingBroker{node: n}, Network: hostingNetwork{n.peers, n}, ID: own.ID, Memory: own.Memory, Clock: n.config.Clock, Logger: n.log,
 		Heartbeat: time.Duration(heartbeat) * time.Microsecond, SessionTime: time.Duration(session) * time.Microsecond,
 	}
-	return hosting.New(c)
+	return n.config.NewHosting(c)
 }
 
-// hostingBroker implements hosting.Broker.
+// hostingBroker implements hostapi.Broker.
 type hostingBroker struct {
 	node    *Node
 	stalled atomic.Pointer[chan struct{}] // the backpressure that publishers no longer wait for
 }
 
-func (b *hostingBroker) Commit(c hosting.Change) {
+func (b *hostingBroker) Commit(c hostapi.Change) {
 	n := b.node
 	if c.IsRemoved {
 		n.peers.ForgetName(c.Robot)
@@ -121,7 +121,7 @@ func (b *hostingBroker) AwaitRoom(ctx context.Context) {
 	if crowd := n.backpressure.wait.Load(); crowd != nil && crowd != b.stalled.Load() {
 		select {
 		case <-*crowd:
-		case <-time.After(hosting.CrowdTime):
+		case <-time.After(hostapi.CrowdTime):
 			b.stalled.Store(crowd)
 		case <-ctx.Done():
 		}
@@ -142,7 +142,7 @@ func (b *hostingBroker) AwaitInstalled(ctx context.Context) {
 	}
 }
 
-func (b *hostingBroker) FindSessions(ctx context.Context, sessions []string, found func(string, hosting.Client)) error {
+func (b *hostingBroker) FindSessions(ctx context.Context, sessions []string, found func(string, hostapi.Client)) error {
 	n := b.node
 	return n.ask(ctx, func() {
 		for _, session := range sessions {
@@ -155,7 +155,7 @@ func (b *hostingBroker) FindSessions(ctx context.Context, sessions []string, fou
 	})
 }
 
-// hostingNetwork implements hosting.Network.
+// hostingNetwork implements hostapi.Network.
 type hostingNetwork struct {
 	*peers.Network
 	node *Node
@@ -187,8 +187,8 @@ func (h hostingNetwork) Unreachable(ctx context.Context) (brokers []string, isWh
 	return slices.Compact(brokers), len(brokers) == 0
 }
 
-func (h hostingNetwork) Ask(ctx context.Context, to api.BrokerID, robot string, q *hosting.Question) (json.RawMessage, error) {
-	return h.Network.Ask(ctx, to, robot, &publishingQuestion{Publishing: *q})
+func (h hostingNetwork) Ask(ctx context.Context, to api.BrokerID, robot string, q any, isBarrier bool) (json.RawMessage, error) {
+	return h.Network.Ask(ctx, to, robot, &publishingQuestion{Publishing: q, isBarrier: isBarrier})
 }
 
 func (h hostingNetwork) Registry(ctx context.Context) api.BrokerID {
@@ -199,10 +199,10 @@ func (h hostingNetwork) Registry(ctx context.Context) api.BrokerID {
 	return holder
 }
 
-func (h hostingNetwork) Claim(ctx context.Context, robot string) hosting.Claim {
-	var c hosting.Claim
+func (h hostingNetwork) Claim(ctx context.Context, robot string) hostapi.Claim {
+	var c hostapi.Claim
 	if h.Inspect(ctx, func(broker *overlay.Broker) { c.Broker, c.Turn, c.World, c.IsPublished = broker.PublishedClaim(robot) }) != nil {
-		return hosting.Claim{}
+		return hostapi.Claim{}
 	}
 	return c
 }
@@ -217,14 +217,15 @@ func (n *Node) turnOf(robot string) api.Turn {
 
 type publishingQuestion struct {
 	peers.Scope
-	Publishing hosting.Question `json:"publishing"`
+	Publishing any `json:"publishing"`
+	isBarrier  bool
 }
 
-func (q *publishingQuestion) IsBarrier() bool { return q.Publishing.IsBarrier }
+func (q *publishingQuestion) IsBarrier() bool { return q.isBarrier }
 
-func handlePublishing(network *peers.Network, hosts *hosting.Service) {
-	peers.Handle(network, "publishing", func(ctx context.Context, q *publishingQuestion) ([]byte, error) {
-		result, err := hosts.Answer(ctx, &q.Publishing)
+func handlePublishing(network *peers.Network, hosts hostapi.Service) {
+	peers.HandleEncoded(network, "publishing", func(ctx context.Context, body []byte) ([]byte, error) {
+		result, err := hosts.Answer(ctx, func(q any) error { return peers.Decode(body, &publishingQuestion{Publishing: q}) })
 		if err != nil {
 			return nil, err
 		}

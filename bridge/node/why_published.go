@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/bridge/extensions/publishing/hosting"
+	"callboard/bridge/node/hostapi"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/robots"
 	"callboard/bridge/robots/why"
@@ -27,7 +27,7 @@ func explainAwaited(robot string) why.Answer {
 }
 
 // explainOwn is Robots.Why with the remedies for published robots and devices, and for unreachable brokers.
-func explainOwn(ctx context.Context, local *robots.Robots, hosts *hosting.Service, network *peers.Network, q why.Question, allowed []string) (why.Answer, error) {
+func explainOwn(ctx context.Context, local *robots.Robots, hosts hostapi.Service, network *peers.Network, q why.Question, allowed []string) (why.Answer, error) {
 	answer, err := local.Why(ctx, q, allowed)
 	if !local.Reads(q.Robot) && isAwaited(local, q.Robot, err) {
 		return explainAwaited(q.Robot), nil

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"callboard/bridge/node/hostapi"
 	"callboard/bridge/node/poll"
 	"callboard/bridge/overlay"
 	"callboard/bridge/overlay/api"
@@ -16,13 +17,10 @@ import (
 	"callboard/subscribe/protocol"
 )
 
-// CrowdTime is how long publishers wait for crowded inboxes, or for ticks.
-const CrowdTime = 2 * time.Second
-
 // accept tests a parcel at the robot's broker. The error is not_found if that is another broker.
 // With a previous claim, which may be empty, it creates the robot. The results are final once
 // they are stored.
-func (s *Service) accept(ctx context.Context, p *parcel, previous *Claim) (outcomes, error) {
+func (s *Service) accept(ctx context.Context, p *parcel, previous *hostapi.Claim) (outcomes, error) {
 	s.awaitRoom(ctx, p.Robot)
 	h := s.lockHost(p.Robot)
 	defer s.unlockHost(h)
@@ -64,7 +62,7 @@ func (s *Service) accept(ctx context.Context, p *parcel, previous *Claim) (outco
 		return results, nil
 	}
 	err := s.robots.Publish(p.Robot, fresh, func(matched []*subscribe.Matched, piece *shadow.Piece) {
-		change := Change{Robot: p.Robot, Matched: matched, Piece: piece}
+		change := hostapi.Change{Robot: p.Robot, Matched: matched, Piece: piece}
 		s.replaceEvents(h, p, fresh, &change)
 		s.commitTested(p, fresh, change)
 	})
@@ -114,7 +112,7 @@ func (s *Service) fresh(of *parcel, results outcomes) (fresh []*published.Readin
 }
 
 // commitTested commits a change together with its receipt, so that the store has both or neither.
-func (s *Service) commitTested(p *parcel, tested []*published.Reading, change Change) {
+func (s *Service) commitTested(p *parcel, tested []*published.Reading, change hostapi.Change) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	receipt := &published.Receipt{Stream: p.Stream, At: uint64(s.config.Clock.Micro())}
@@ -125,7 +123,7 @@ func (s *Service) commitTested(p *parcel, tested []*published.Reading, change Ch
 	}
 	if receipt.IDs != nil {
 		defer s.deleteReceipts(s.ledger.Add(receipt))
-		change.put(api.SpaceReceipts, receipt.Key(), api.EncodeValue(receipt))
+		change.Put(api.SpaceReceipts, receipt.Key(), api.EncodeValue(receipt))
 	}
 	s.broker.Commit(change)
 }
@@ -133,7 +131,7 @@ func (s *Service) commitTested(p *parcel, tested []*published.Reading, change Ch
 // awaitRoom slows a publisher while the broker's queue or an inbox is crowded, or the
 // ticks of its robot's world are behind.
 func (s *Service) awaitRoom(ctx context.Context, robot string) {
-	for limit := time.Now().Add(CrowdTime); ctx.Err() == nil && time.Now().Before(limit); {
+	for limit := time.Now().Add(hostapi.CrowdTime); ctx.Err() == nil && time.Now().Before(limit); {
 		behind := s.robots.TickRoom(robot)
 		if behind == nil {
 			break
@@ -151,7 +149,7 @@ func (s *Service) awaitRoom(ctx context.Context, robot string) {
 // advertisements attract. Otherwise a device's first reading would reach nobody.
 func (s *Service) awaitSubscriptions(ctx context.Context) {
 	if s.network.IsLinked() {
-		s.broker.Commit(Change{Announces: true})
+		s.broker.Commit(hostapi.Change{Announces: true})
 		within, cancel := context.WithTimeout(ctx, poll.Timeout)
 		if registry := s.network.Registry(within); registry != "" && registry != s.config.ID {
 			// An unreachable registry cannot name new sources, so there is nothing to wait for.

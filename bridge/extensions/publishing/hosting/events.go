@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"callboard/bridge/node/hostapi"
 	"callboard/bridge/node/poll"
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots/published"
@@ -18,7 +19,7 @@ const refreshEach = time.Minute
 const maxQueriedReceipts = 64
 
 // replaceEvents makes readings the latest of their devices, and adds the writes for that to a change.
-func (s *Service) replaceEvents(h *host, p *parcel, readings []*published.Reading, change *Change) {
+func (s *Service) replaceEvents(h *host, p *parcel, readings []*published.Reading, change *hostapi.Change) {
 	for _, x := range readings {
 		next := &event{Session: p.Session, Edge: p.Edge, Stream: p.Stream, ArrivedAt: s.config.Clock.Micro() - x.Delay.Microseconds(), Reading: x}
 		next.storedAt = next.ArrivedAt
@@ -38,9 +39,9 @@ func (s *Service) replaceEvents(h *host, p *parcel, readings []*published.Readin
 			continue
 		}
 		if x.ID == 0 {
-			change.put(api.SpaceEvents, old.key(h.robot), "")
+			change.Put(api.SpaceEvents, old.key(h.robot), "")
 		} else {
-			change.putEvent(h.robot, next)
+			putEvent(change, h.robot, next)
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"callboard/bridge/drive/expiry"
+	"callboard/bridge/node/hostapi"
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots/published"
 	"callboard/subscribe/protocol"
@@ -23,7 +24,8 @@ var errStopped = errors.New("the broker is shutting down")
 
 // Feed is the queue of a connection's published readings.
 type Feed struct {
-	out     Client
+	service *Service
+	out     hostapi.Client
 	session string
 	queue   chan *queued
 	remote  map[string]destination // of the robots that are not here; the worker's
@@ -32,8 +34,8 @@ type Feed struct {
 }
 
 // NewFeed returns the feed of a session's connection.
-func NewFeed(session string, client Client) *Feed {
-	return &Feed{out: client, session: session, queue: make(chan *queued, protocol.PublishWindow), remote: map[string]destination{}}
+func (s *Service) NewFeed(session string, client hostapi.Client) hostapi.Feed {
+	return &Feed{service: s, out: client, session: session, queue: make(chan *queued, protocol.PublishWindow), remote: map[string]destination{}}
 }
 
 // queued is a reading that waits for its answer.
@@ -71,22 +73,22 @@ func ErrorInfo(err error) *protocol.ErrorInfo {
 }
 
 // Publish queues the reading of a message, and blocks while the queue is full. Call it after AwaitReady.
-func (s *Service) Publish(ctx context.Context, f *Feed, token string, m *protocol.Publish, reading *published.Reading) {
+func (f *Feed) Publish(ctx context.Context, token string, m *protocol.Publish, reading *published.Reading) {
 	stream := published.Hash(token, cmp.Or(m.Publisher, f.session), m.Robot)
 	lag, _ := lagOf(f.out, m.ID != "")
-	s.enqueue(ctx, f, &queued{id: m.ID, robot: m.Robot, stream: stream, reading: reading, sentAt: time.Now().Add(-lag)})
+	f.service.enqueue(ctx, f, &queued{id: m.ID, robot: m.Robot, stream: stream, reading: reading, sentAt: time.Now().Add(-lag)})
 }
 
 // NoteInvalid is Publish for a reading that the caller refuses. It outdates the session's last event
 // of that device, or of all devices if the message names none.
-func (s *Service) NoteInvalid(ctx context.Context, f *Feed, m *protocol.Publish) {
+func (f *Feed) NoteInvalid(ctx context.Context, m *protocol.Publish) {
 	problem := &protocol.ErrorInfo{Code: protocol.BadMessage}
 	devices := published.DevicesOf(m)
 	if devices == nil {
-		s.enqueue(ctx, f, &queued{robot: allDevices, reading: &published.Reading{}, problem: problem})
+		f.service.enqueue(ctx, f, &queued{robot: allDevices, reading: &published.Reading{}, problem: problem})
 	}
 	for _, d := range devices {
-		s.enqueue(ctx, f, &queued{robot: m.Robot, reading: &published.Reading{Interface: d.Interface, Index: d.Index}, problem: problem})
+		f.service.enqueue(ctx, f, &queued{robot: m.Robot, reading: &published.Reading{Interface: d.Interface, Index: d.Index}, problem: problem})
 	}
 }
 
@@ -109,7 +111,8 @@ func (s *Service) enqueue(ctx context.Context, f *Feed, q *queued) {
 }
 
 // Close notes the end of a connection. Its queued readings are still tested.
-func (s *Service) Close(f *Feed) {
+func (f *Feed) Close() {
+	s := f.service
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	f.closed = true

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"callboard/bridge/node/hostapi"
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots/published"
 	"callboard/internal/longlock"
@@ -64,7 +65,7 @@ func (s *Service) unlockHost(h *host) {
 	}
 	if s.robots.IsPublished(h.robot) {
 		s.robots.RemovePublished(h.robot)
-		s.broker.Commit(Change{Robot: h.robot, IsRemoved: true})
+		s.broker.Commit(hostapi.Change{Robot: h.robot, IsRemoved: true})
 	}
 	h.removed = true
 	s.deleteRobot(h)

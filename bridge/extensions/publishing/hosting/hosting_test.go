@@ -13,6 +13,7 @@ import (
 
 	"callboard/bridge/config"
 	"callboard/bridge/drive/expiry"
+	"callboard/bridge/node/hostapi"
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots"
 	"callboard/bridge/robots/published"
@@ -23,9 +24,9 @@ import (
 
 // site stands in for a broker without neighbours, and for its one client.
 type site struct {
-	Network // its other methods must not be called
-	service *Service
-	robots  *robots.Robots
+	hostapi.Network // its other methods must not be called
+	service         *Service
+	robots          *robots.Robots
 
 	mu       sync.Mutex
 	values   api.Spaces
@@ -37,7 +38,7 @@ type site struct {
 	lag            atomic.Int64
 }
 
-func (s *site) Commit(c Change) {
+func (s *site) Commit(c hostapi.Change) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if c.Writes != nil {
@@ -58,12 +59,12 @@ func (s *site) Reachable(context.Context) []api.BrokerID {
 	return nil
 }
 
-func (*site) Ask(ctx context.Context, _ api.BrokerID, _ string, _ *Question) (json.RawMessage, error) {
+func (*site) Ask(ctx context.Context, _ api.BrokerID, _ string, _ any, _ bool) (json.RawMessage, error) {
 	<-ctx.Done()
 	return nil, ctx.Err()
 }
 
-func (s *site) FindSessions(_ context.Context, sessions []string, found func(string, Client)) error {
+func (s *site) FindSessions(_ context.Context, sessions []string, found func(string, hostapi.Client)) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if !s.hasEnded && slices.Contains(sessions, "session") {
@@ -106,7 +107,7 @@ func start(t *testing.T, reportsEvents bool, records []api.Record) *site {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.service = New(Config{Broker: s, Network: s, ID: "b", Heartbeat: time.Second, SessionTime: time.Minute, Clock: clock.New()})
+	s.service = New(hostapi.Config{Broker: s, Network: s, ID: "b", Heartbeat: time.Second, SessionTime: time.Minute, Clock: clock.New()}).(*Service)
 	s.service.Restore(records)
 	s.service.Resume(s.robots)
 	started := make(chan struct{})
@@ -121,14 +122,14 @@ func start(t *testing.T, reportsEvents bool, records []api.Record) *site {
 // publish returns the stored values, and the number of writes.
 func (s *site) publish(t *testing.T, count int) (records []api.Record, writes int) {
 	t.Helper()
-	feed := NewFeed("session", s)
+	feed := s.service.NewFeed("session", s)
 	for i := range count {
 		m := &protocol.Publish{ID: fmt.Sprint(i), Robot: "door", Interface: "custom", Reading: fmt.Appendf(nil, `{"angle":%d}`, i)}
 		reading, err := published.Parse(m)
 		if err != nil {
 			t.Fatal(err)
 		}
-		s.service.Publish(t.Context(), feed, "", m, reading)
+		feed.Publish(t.Context(), "", m, reading)
 		time.Sleep(200 * time.Millisecond)
 	}
 	s.mu.Lock()
@@ -163,7 +164,7 @@ func (s *site) deliver(t *testing.T, p parcel, id, fields string) (commits, writ
 		t.Fatal(err)
 	}
 	p.Readings = []*published.Reading{reading}
-	if _, err := s.service.accept(t.Context(), &p, &Claim{}); err != nil {
+	if _, err := s.service.accept(t.Context(), &p, &hostapi.Claim{}); err != nil {
 		t.Fatal(err)
 	}
 	s.mu.Lock()

@@ -1,6 +1,7 @@
 package hosting
 
 import (
+	"callboard/bridge/node/hostapi"
 	"callboard/bridge/robots/published"
 	"callboard/player"
 	"callboard/subscribe/protocol"
@@ -85,7 +86,7 @@ func (s *Service) charge(h *host, bytes int64, limited bool) bool {
 	}
 	h.memory, s.memory = h.memory+bytes, s.memory+bytes
 	if bytes != 0 {
-		s.broker.Commit(Change{})
+		s.broker.Commit(hostapi.Change{})
 	}
 	return true
 }

@@ -2,8 +2,10 @@ package hosting
 
 import (
 	"context"
+	"encoding/json"
 	"slices"
 
+	"callboard/bridge/node/hostapi"
 	"callboard/bridge/node/poll"
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots"
@@ -28,8 +30,19 @@ type Question struct {
 	IsBarrier bool `json:"-"` // it must not overtake advertisements and subscriptions
 }
 
-// Answer answers another broker's question. Call it after Resume.
-func (s *Service) Answer(ctx context.Context, q *Question) (any, error) {
+// peers is the network, for a Question.
+type peers struct{ hostapi.Network }
+
+func (p peers) Ask(ctx context.Context, to api.BrokerID, robot string, q *Question) (json.RawMessage, error) {
+	return p.Network.Ask(ctx, to, robot, q, q.IsBarrier)
+}
+
+// Answer answers another broker's question, which decode reads. Call it after Resume.
+func (s *Service) Answer(ctx context.Context, decode func(question any) error) (any, error) {
+	q := &Question{}
+	if err := decode(q); err != nil {
+		return nil, err
+	}
 	switch {
 	case q.Parcel != nil:
 		if len(q.Parcel.Readings) > maxParcel || slices.Contains(q.Parcel.Readings, nil) {
@@ -60,7 +73,7 @@ func (s *Service) Answer(ctx context.Context, q *Question) (any, error) {
 	return s.robots.UnknownFields(q.Fields), nil
 }
 
-func pollAll[T any](ctx context.Context, network Network, questionFor func(api.BrokerID) *Question) map[api.BrokerID]T {
+func pollAll[T any](ctx context.Context, network peers, questionFor func(api.BrokerID) *Question) map[api.BrokerID]T {
 	return poll.Ask[T](ctx, network.Reachable(ctx), questionFor, network.Ask)
 }
 

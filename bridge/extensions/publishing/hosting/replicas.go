@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"callboard/bridge/node/hostapi"
 	"callboard/bridge/overlay"
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots/published"
@@ -53,7 +54,7 @@ func (s *Service) runReplicas(ctx context.Context) {
 
 // acceptAndShare is accept. If the parcel replaces another program's event, other brokers learn
 // that before the reply, because that program still vouches for its own.
-func (s *Service) acceptAndShare(ctx context.Context, p *parcel, previous *Claim) (outcomes, error) {
+func (s *Service) acceptAndShare(ctx context.Context, p *parcel, previous *hostapi.Claim) (outcomes, error) {
 	results, err := s.accept(ctx, p, previous)
 	if p.changesPublisher && s.network.IsLinked() {
 		s.share(ctx, p.Robot)

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"callboard/bridge/node/hostapi"
 	"callboard/bridge/overlay/api"
 	"callboard/internal/deadline"
 	"callboard/subscribe/protocol"
@@ -70,7 +71,7 @@ func (s *Service) route(ctx context.Context, session string, some []*queued, pre
 // mayMove, it also takes a published robot from an unreachable broker.
 func (s *Service) send(ctx context.Context, p *parcel, mayMove bool) (outcomes, destination, error) {
 	to := here
-	var claim Claim
+	var claim hostapi.Claim
 	if s.network.IsLinked() && !s.reads(p.Robot) {
 		results, err := s.forward(ctx, "", p)
 		if err == nil {
@@ -97,7 +98,7 @@ func (s *Service) send(ctx context.Context, p *parcel, mayMove bool) (outcomes, 
 }
 
 // isStranded reports whether a robot is known to be a published one, and no reachable broker has it.
-func (s *Service) isStranded(ctx context.Context, robot string, claim Claim) bool {
+func (s *Service) isStranded(ctx context.Context, robot string, claim hostapi.Claim) bool {
 	isPublished := claim.IsPublished || s.robots.Publishers().IsDeclared(robot)
 	return isPublished && !slices.Contains(s.network.Reachable(ctx), claim.Broker)
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"callboard/bridge/node/hostapi"
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots/published"
 )
@@ -44,7 +45,7 @@ func (s *Service) findSender(session string) *sender {
 }
 
 // lagOf returns how far a client is behind. One that only ever sends cannot be measured.
-func lagOf(client Client, readsReplies bool) (lag time.Duration, hasAnswered bool) {
+func lagOf(client hostapi.Client, readsReplies bool) (lag time.Duration, hasAnswered bool) {
 	p, canProbe := client.(prober)
 	if !canProbe {
 		return 0, false
@@ -59,8 +60,8 @@ func lagOf(client Client, readsReplies bool) (lag time.Duration, hasAnswered boo
 func (s *Service) findSessions(ctx context.Context, q *Question, isOwn bool) (map[string]bool, error) {
 	answer := map[string]bool{}
 	s.noteBusy(q.Sessions, answer) // also before, because a worker may finish meanwhile
-	clients := map[string]Client{}
-	if err := s.broker.FindSessions(ctx, q.Sessions, func(session string, client Client) { clients[session] = client }); err != nil {
+	clients := map[string]hostapi.Client{}
+	if err := s.broker.FindSessions(ctx, q.Sessions, func(session string, client hostapi.Client) { clients[session] = client }); err != nil {
 		return nil, err
 	}
 	for session, client := range clients {
@@ -88,7 +89,7 @@ func (s *Service) noteBusy(sessions []string, answer map[string]bool) {
 	}
 }
 
-func (s *Service) markSession(answer map[string]bool, session string, client Client) {
+func (s *Service) markSession(answer map[string]bool, session string, client hostapi.Client) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	one := s.senders[session]
@@ -110,7 +111,7 @@ func (s *Service) dropEndedSenders(ctx context.Context) {
 	s.mu.Lock()
 	ended := maps.Clone(s.senders)
 	s.mu.Unlock()
-	keep := func(session string, _ Client) { delete(ended, session) }
+	keep := func(session string, _ hostapi.Client) { delete(ended, session) }
 	if len(ended) == 0 || s.broker.FindSessions(ctx, slices.Collect(maps.Keys(ended)), keep) != nil {
 		return
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"callboard/bridge/node/hostapi"
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots"
 	"callboard/bridge/robots/published"
@@ -66,23 +67,23 @@ func publisherKey(robot, device, session string) string {
 
 // storeLater stores a value, or with "" deletes its key.
 func (s *Service) storeLater(space api.Space, key, value string) {
-	var change Change
-	change.put(space, key, value)
+	var change hostapi.Change
+	change.Put(space, key, value)
 	s.broker.Commit(change)
 }
 
 // putEvent adds an event to a change. One with an infinite number is not stored, and only deletes its predecessor.
-func (c *Change) putEvent(robot string, e *event) {
+func putEvent(c *hostapi.Change, robot string, e *event) {
 	value := api.EncodeValue(storedEvent{Robot: robot, Event: e})
-	c.put(api.SpaceEvents, e.key(robot), value)
+	c.Put(api.SpaceEvents, e.key(robot), value)
 	e.isStored = value != ""
 }
 
 func (e *event) key(robot string) string { return api.JoinKey(robot, e.Reading.Addr().String()) }
 
 func (s *Service) storeEvent(robot string, e *event) {
-	var change Change
-	change.putEvent(robot, e)
+	var change hostapi.Change
+	putEvent(&change, robot, e)
 	s.broker.Commit(change)
 }
 

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"callboard/bridge/node/hostapi"
 	"callboard/bridge/robots/published"
 	"callboard/subscribe/protocol"
 )
@@ -44,7 +45,7 @@ type readingID struct {
 func (e *event) id() readingID { return readingID{e.Stream, e.Reading.ID} }
 
 // Greet takes a connection's hello. findSession returns "" unless it has been welcomed.
-func (s *Service) Greet(client Client, token string, allows func(robot string) bool, hello *protocol.Hello, findSession func(context.Context) string) {
+func (s *Service) Greet(client hostapi.Client, token string, allows func(robot string) bool, hello *protocol.Hello, findSession func(context.Context) string) {
 	t := &testimony{findSession: findSession, token: token, allows: allows}
 	if len(hello.Publisher) <= protocol.MaxID {
 		t.publisher = hello.Publisher
@@ -67,13 +68,13 @@ func (s *Service) Greet(client Client, token string, allows func(robot string) b
 }
 
 // Leave undoes Greet.
-func (s *Service) Leave(client Client) {
+func (s *Service) Leave(client hostapi.Client) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	delete(s.testimonies, client)
 }
 
-func (s *Service) noteSent(client Client, q *queued) {
+func (s *Service) noteSent(client hostapi.Client, q *queued) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	t := s.testimonies[client]
@@ -155,7 +156,7 @@ func (s *Service) hasReceipt(t *testimony, e eventQuery, id uint64) bool {
 }
 
 // markTestimonies adds the events to an answer that their sessions' connections vouch for or disown.
-func (s *Service) markTestimonies(answer map[string]bool, events []eventQuery, clients map[string]Client) {
+func (s *Service) markTestimonies(answer map[string]bool, events []eventQuery, clients map[string]hostapi.Client) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, e := range events {

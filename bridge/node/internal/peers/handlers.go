@@ -33,13 +33,26 @@ type handler struct {
 // Handle registers the answer to questions that have a JSON key, before the broker runs. Earlier
 // handlers take precedence. The key "" takes all questions that no other handler does.
 func Handle[Q any](n *Network, key string, answer func(context.Context, *Q) ([]byte, error)) {
-	n.handlers = append(n.handlers, handler{key, func(ctx context.Context, body []byte) ([]byte, error) {
+	HandleEncoded(n, key, func(ctx context.Context, body []byte) ([]byte, error) {
 		var q Q
-		if err := json.Unmarshal(body, &q); err != nil {
-			return nil, badQuestion(err)
+		if err := Decode(body, &q); err != nil {
+			return nil, err
 		}
 		return answer(ctx, &q)
-	}})
+	})
+}
+
+// HandleEncoded is Handle for an answer that calls Decode itself.
+func HandleEncoded(n *Network, key string, answer func(ctx context.Context, body []byte) ([]byte, error)) {
+	n.handlers = append(n.handlers, handler{key, answer})
+}
+
+// Decode reads a question. Its error is meant for the asking broker.
+func Decode(body []byte, question any) error {
+	if err := json.Unmarshal(body, question); err != nil {
+		return badQuestion(err)
+	}
+	return nil
 }
 
 // presence decodes whether a key has a value.
