@@ -9,6 +9,7 @@ import (
 
 	"callboard/bridge/clientapi"
 	"callboard/bridge/overlay/api"
+	"callboard/internal/sorting"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 )
@@ -116,7 +117,7 @@ func (n *Node) argumentUserOf(key api.Key, arguments int, sessions []api.ClientI
 
 // describeArgumentUsers returns the end of a refusal. It sorts the users.
 func describeArgumentUsers(users []argumentUser, ownToken string) string {
-	slices.SortFunc(users, func(a, b argumentUser) int {
+	sorting.SortFunc(users, func(a, b argumentUser) int {
 		return cmp.Or(cmp.Compare(a.presence, b.presence), cmp.Compare(b.arguments, a.arguments), cmp.Compare(a.id, b.id))
 	})
 	var parts []string

@@ -4,7 +4,6 @@ import (
 	"context"
 	"encoding/json"
 	"slices"
-	"sync/atomic"
 	"time"
 
 	"callboard/bridge/drive/expiry"
@@ -14,6 +13,8 @@ import (
 	"callboard/bridge/overlay"
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots/published"
+	"callboard/internal/concurrent"
+	"callboard/internal/sorting"
 	"callboard/subscribe/protocol"
 )
 
@@ -70,7 +71,7 @@ func newHosting(n *Node) hostapi.Service {
 // hostingBroker implements hostapi.Broker.
 type hostingBroker struct {
 	node    *Node
-	stalled atomic.Pointer[chan struct{}] // the backpressure that publishers no longer wait for
+	stalled concurrent.Pointer[chan struct{}] // the backpressure that publishers no longer wait for
 }
 
 func (b *hostingBroker) Commit(c hostapi.Change) {
@@ -183,7 +184,7 @@ func (h hostingNetwork) Unreachable(ctx context.Context) (brokers []string, isWh
 	}
 	reachable := append(h.Reachable(ctx), h.ID)
 	brokers = slices.DeleteFunc(known, func(id string) bool { return slices.Contains(reachable, api.BrokerID(id)) })
-	slices.Sort(brokers)
+	sorting.Sort(brokers)
 	return slices.Compact(brokers), len(brokers) == 0
 }
 

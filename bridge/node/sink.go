@@ -2,7 +2,6 @@ package node
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"time"
 	"unsafe"
@@ -12,6 +11,7 @@ import (
 	"callboard/bridge/robots"
 	"callboard/bridge/robots/shadow"
 	"callboard/bridge/subscriptions"
+	"callboard/internal/sorting"
 	"callboard/internal/wake"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
@@ -145,7 +145,7 @@ func (n *Node) tellLost() {
 	if len(n.lost) == 0 {
 		return
 	}
-	for _, robot := range slices.Sorted(maps.Keys(n.lost)) {
+	for _, robot := range sorting.Keys(n.lost) {
 		lost := n.lost[robot]
 		n.take(n.instant(), &api.RobotState{Robot: robot, State: protocol.RobotOverflow, Lost: &lost, Since: n.instant()})
 	}

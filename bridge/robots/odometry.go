@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"callboard/internal/sorting"
 	"callboard/player"
 	"callboard/subscribe"
 )
@@ -80,7 +81,7 @@ func (r *Robots) OdometryWarning(sub *subscribe.Subscription) string {
 		}
 	}
 	const named = 3
-	switch slices.Sort(names); {
+	switch sorting.Sort(names); {
 	case len(names) == 1 && compares:
 		return fmt.Sprintf("robot %s has only odometry, so its pose may not be in its neighbours' frame; set origin = [x, y, yaw] for it", names[0])
 	case len(names) < 2:

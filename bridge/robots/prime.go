@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"callboard/internal/sorting"
 	"callboard/subscribe"
 )
 
@@ -22,7 +23,7 @@ func (r *Robots) PrimeFor(subs []*subscribe.Subscription) {
 		}
 		all = append(all, names...)
 	}
-	slices.Sort(all)
+	sorting.Sort(all)
 	r.primeNamed(slices.Compact(all))
 }
 

@@ -1,9 +1,7 @@
 package reset
 
 import (
-	"maps"
-	"slices"
-
+	"callboard/internal/sorting"
 	"callboard/subscribe/protocol"
 )
 
@@ -47,7 +45,7 @@ func Decide(command protocol.Command, rights Rights, members []Member) (plans []
 		robots := byPlan[m.World].Robots
 		robots[m.Broker] = append(robots[m.Broker], m.Name)
 	}
-	for _, world := range slices.Sorted(maps.Keys(byPlan)) {
+	for _, world := range sorting.Keys(byPlan) {
 		plans = append(plans, *byPlan[world])
 	}
 	return plans, refused

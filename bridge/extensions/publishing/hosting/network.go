@@ -9,6 +9,7 @@ import (
 	"callboard/bridge/node/poll"
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots"
+	"callboard/internal/sorting"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 )
@@ -104,7 +105,7 @@ func (s *Service) LearnFields(ctx context.Context, local *robots.Robots, program
 	if len(unknown) == 0 {
 		return
 	}
-	slices.Sort(unknown)
+	sorting.Sort(unknown)
 	unknown = slices.Compact(unknown)
 	unknown = unknown[:min(len(unknown), maxAsked)]
 	ctx, cancel := context.WithTimeout(ctx, poll.Timeout/4) // the subscription waits

@@ -11,6 +11,7 @@ import (
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots"
 	"callboard/bridge/robots/published"
+	"callboard/internal/concurrent"
 )
 
 // prober is a Client that can be pinged.
@@ -31,8 +32,8 @@ type Service struct {
 	ended   chan struct{}   // closed when Run returns
 	ctx     context.Context // of the workers; valid once ready
 	workers sync.WaitGroup
-	check   chan struct{} // holds one: a publisher has disconnected, or a device is newly watched
-	turns   sync.Map      // robot → api.Turn
+	check   chan struct{}  // holds one: a publisher has disconnected, or a device is newly watched
+	turns   concurrent.Map // robot → api.Turn
 
 	mu      sync.Mutex // taken last
 	ledger  published.Ledger

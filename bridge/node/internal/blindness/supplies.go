@@ -14,6 +14,7 @@ import (
 	"callboard/bridge/robots/blind"
 	"callboard/bridge/robots/poses"
 	"callboard/internal/deadline"
+	"callboard/internal/sorting"
 )
 
 // Times of polls.
@@ -95,7 +96,7 @@ func (s *Supplies) refreshUnplaced(unobserved time.Duration) {
 			}
 		}
 		if late := s.Robots.Late(world, unobserved+lateLinger); late != nil {
-			lasting[world] = slices.Compact(slices.Sorted(slices.Values(append(late, lasting[world]...))))
+			lasting[world] = slices.Compact(sorting.Sorted(slices.Values(append(late, lasting[world]...))))
 		}
 	}
 	s.board.SetUnplaced(lasting)

@@ -3,7 +3,6 @@ package commands
 import (
 	"context"
 	"encoding/json"
-	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -11,6 +10,7 @@ import (
 	"callboard/bridge/clientapi"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay/api"
+	"callboard/internal/sorting"
 	"callboard/subscribe/protocol"
 )
 
@@ -81,7 +81,7 @@ func (p *patternParts) isUnread(robot string) bool {
 }
 
 func (p *patternParts) unreachable() []string {
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(p.answered)), func(id string) bool { return p.answered[id] })
+	return slices.DeleteFunc(sorting.Keys(p.answered), func(id string) bool { return p.answered[id] })
 }
 
 // commandPattern has every broker run a command on its matching robots. None waits for another.
@@ -121,7 +121,7 @@ func (rt *Router) commandPattern(ctx context.Context, grant clientapi.Grant, e *
 	}
 	result := protocol.PatternResult{Robots: []protocol.RobotResult{}, Unreachable: parts.unreachable(), Warnings: warnings}
 	parts.addUnread(e.Name)
-	for _, name := range slices.Sorted(maps.Keys(parts.robots)) {
+	for _, name := range sorting.Keys(parts.robots) {
 		result.Robots = append(result.Robots, parts.robots[name])
 	}
 	rt.Orders.FinishPattern(ctx, e.Ticket.Accepted, standing, &result)

@@ -14,6 +14,7 @@ import (
 	"callboard/bridge/drive/sender"
 	"callboard/bridge/node/internal/peers"
 	"callboard/bridge/overlay/api"
+	"callboard/internal/sorting"
 	"callboard/subscribe/protocol"
 )
 
@@ -74,7 +75,7 @@ func checkReset(m protocol.Command) error {
 
 // resetReply orders a result. For one name, a failure is the command's error.
 func resetReply(m protocol.Command, result protocol.PatternResult) (any, error) {
-	slices.SortStableFunc(result.Robots, func(a, b protocol.RobotResult) int { return strings.Compare(a.Robot, b.Robot) })
+	sorting.SortStableFunc(result.Robots, func(a, b protocol.RobotResult) int { return strings.Compare(a.Robot, b.Robot) })
 	switch {
 	case m.HasPattern() && len(result.Robots)+len(result.Unreachable) == 0:
 		return nil, protocol.NoMatch(m.Robot)
@@ -88,7 +89,7 @@ func resetReply(m protocol.Command, result protocol.PatternResult) (any, error) 
 		}
 		result.Unreachable = nil
 	}
-	slices.Sort(result.Warnings)
+	sorting.Sort(result.Warnings)
 	result.Warnings = slices.Compact(result.Warnings)
 	return result, nil
 }
@@ -121,7 +122,7 @@ func (rt *Router) survey(ctx context.Context, step reset.Step, ask reset.Ask) (m
 		})
 	}
 	asking.Wait()
-	slices.Sort(absent)
+	sorting.Sort(absent)
 	if len(absent) > 0 {
 		members = append(members, rt.listUnsurveyed(ctx, absent)...)
 	}

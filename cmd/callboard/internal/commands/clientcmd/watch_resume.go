@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -17,6 +16,7 @@ import (
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/commands/sessionfile"
 	"callboard/internal/problem"
+	"callboard/internal/sorting"
 	"callboard/subscribe/protocol"
 )
 
@@ -75,13 +75,13 @@ func (w *watcher) otherArguments(state callboard.State) string {
 // watchArguments returns a subscription's arguments in a fixed order, without defaults.
 func watchArguments(s callboard.Subscription) string {
 	words := []string{problem.ShellWord(strings.TrimSpace(s.Condition))}
-	for _, robot := range slices.Sorted(slices.Values(s.Robots)) {
+	for _, robot := range sorting.Sorted(slices.Values(s.Robots)) {
 		words = append(words, "--robot "+problem.ShellWord(robot))
 	}
-	for _, device := range slices.Sorted(slices.Values(s.Devices)) {
+	for _, device := range sorting.Sorted(slices.Values(s.Devices)) {
 		words = append(words, "--device "+problem.ShellWord(device))
 	}
-	for _, name := range slices.Sorted(maps.Keys(s.Select)) {
+	for _, name := range sorting.Keys(s.Select) {
 		text := s.Select[name]
 		if text != name {
 			text = name + "=" + text

@@ -2,7 +2,6 @@ package brokerfeed
 
 import (
 	"context"
-	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -10,6 +9,7 @@ import (
 	"time"
 
 	callboard "callboard/clients/go"
+	"callboard/internal/sorting"
 	"callboard/subscribe/protocol"
 )
 
@@ -151,7 +151,7 @@ func (e *ending) lateBrokers() map[string]time.Time {
 
 func (e *ending) logProgress() {
 	late := e.lateBrokers()
-	for _, broker := range slices.Sorted(maps.Keys(late)) {
+	for _, broker := range sorting.Keys(late) {
 		about := []any{"broker", broker}
 		if missingFrom := late[broker]; !missingFrom.IsZero() {
 			about = append(about, "missing", e.stoppedAt.Sub(missingFrom).Round(time.Second))
@@ -226,7 +226,7 @@ func (e *ending) report() {
 	if len(late) == 0 {
 		return
 	}
-	brokers := slices.Sorted(maps.Keys(late))
+	brokers := sorting.Keys(late)
 	e.log.Warn("stopped waiting for the last readings of a broker that is slow or unreachable; see callboard status", "brokers", strings.Join(brokers, " "))
 	for _, broker := range brokers {
 		e.markMissingEnd(broker, late[broker])
