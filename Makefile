@@ -34,7 +34,7 @@ demo: ## run simulated robots, a broker and the web UI in one process
 # a tenth less than what go build does by itself.
 quick:
 	@echo "building $(BIN); the first time takes one to three minutes on two cores" >&2
-	GOMAXPROCS=1 $(GO) build -p "$$(getconf _NPROCESSORS_ONLN)" -trimpath -tags quick,nethttpomithttp2,urfave_cli_no_docs -gcflags='all=-N -l' -ldflags='-s -w' -o $(BIN) ./cmd/callboard
+	GOGC=400 GOMAXPROCS=1 $(GO) build -p "$$(getconf _NPROCESSORS_ONLN)" -trimpath -tags quick,nethttpomithttp2,urfave_cli_no_docs -gcflags='all=-N -l' -ldflags='-s -w' -o $(BIN) ./cmd/callboard
 
 build: ## build/callboard
 	GOGC=400 $(GO) build -trimpath -buildvcs=auto -o $(BIN) ./cmd/callboard
