@@ -7,7 +7,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"runtime"
+
+	"callboard/internal/safefile"
 )
 
 // Subdirectories of the data directory, which may be a mount point and is never renamed.
@@ -163,12 +164,8 @@ func (s *Store) copyFile(name, dir string) error {
 }
 
 func (s *Store) syncDir(path string) error {
-	if s.cfg.noSync || runtime.GOOS == "windows" { // Windows cannot sync directories
+	if s.cfg.noSync {
 		return nil
 	}
-	dir, err := os.Open(path)
-	if err != nil {
-		return err
-	}
-	return errors.Join(dir.Sync(), dir.Close())
+	return safefile.SyncDir(path)
 }
