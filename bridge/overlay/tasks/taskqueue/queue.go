@@ -18,6 +18,7 @@ type Task interface {
 // Entry is the state that a Queue keeps in each task.
 type Entry struct{ waits bool }
 
+//lint:ignore U1000 it implements Task for the structs of other packages that embed Entry
 func (e *Entry) entry() *Entry { return e }
 
 // Queued reports whether the task is waiting in a queue.
