@@ -7,7 +7,6 @@ import (
 	"sync"
 
 	"callboard/bridge/recording/query"
-	"callboard/internal/sorting"
 )
 
 // episodeRow is an interval in which a condition held for a robot. Times are in s.
@@ -40,7 +39,7 @@ func (e *episodes) sink(string) query.Sink {
 
 // addEpisodes turns the episodes of a run into rows, ordered by start.
 func (q *querier) addEpisodes(all []query.Episode) {
-	sorting.SortStableFunc(all, func(a, b query.Episode) int {
+	slices.SortStableFunc(all, func(a, b query.Episode) int {
 		return cmp.Or(cmp.Compare(a.Start, b.Start), cmp.Compare(a.Robot, b.Robot), cmp.Compare(a.Condition, b.Condition))
 	})
 	for _, e := range all {

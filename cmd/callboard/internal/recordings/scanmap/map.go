@@ -8,7 +8,6 @@ import (
 	"slices"
 	"sync"
 
-	"callboard/internal/sorting"
 	"callboard/player"
 	"callboard/player/floorplan"
 )
@@ -80,7 +79,7 @@ func (m *Map) Plan() floorplan.Plan {
 	var plan floorplan.Plan
 	size := math.Ldexp(minCell, m.shift)
 	edge := func(cell int32) float64 { return math.Round(float64(cell)*size*1000) / 1000 }
-	cells := sorting.SortedFunc(maps.Keys(m.cells), func(a, b [2]int32) int { return slices.Compare(a[:], b[:]) })
+	cells := slices.SortedFunc(maps.Keys(m.cells), func(a, b [2]int32) int { return slices.Compare(a[:], b[:]) })
 	for len(cells) > 0 {
 		row, column, n := cells[0][0], cells[0][1], int32(1)
 		for int(n) < len(cells) && cells[n] == [2]int32{row, column + n} {

@@ -9,7 +9,6 @@ import (
 	"sync/atomic"
 
 	"callboard/internal/concurrent"
-	"callboard/internal/sorting"
 	"callboard/subscribe/protocol"
 )
 
@@ -142,8 +141,8 @@ func (e *excerpt) add(p *placed) {
 // trim sorts both sides, and keeps the notifications next to the position.
 func (e *excerpt) trim() {
 	byTime := func(a, b *placed) int { return cmp.Compare(a.At, b.At) }
-	sorting.SortStableFunc(e.past, byTime)
-	sorting.SortStableFunc(e.ahead, byTime)
+	slices.SortStableFunc(e.past, byTime)
+	slices.SortStableFunc(e.ahead, byTime)
 	excess := len(e.past) - countFitting(slices.Backward(e.past))
 	for _, p := range e.past[:excess] {
 		e.skip(p)
