@@ -266,11 +266,12 @@ func (m *Member) changes(brokers []string) map[string]claim {
 	var lots []lot
 	for key, p := range m.board.players {
 		switch c := m.board.claims[key]; {
-		case p.wrong != nil || m.isForeign(c):
-		case m.lists(p):
+		case p.wrong != nil:
+		case m.lists(p) && c.version <= frame.Version: // this broker reads it anyway, so an earlier release must stop
 			if !c.Configured {
 				take(key, true)
 			}
+		case m.isForeign(c):
 		case c.Configured:
 			if c.Broker == self {
 				giveUp(key)

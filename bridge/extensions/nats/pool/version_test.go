@@ -95,3 +95,14 @@ func TestRelease09LeavesClaimsAlone(t *testing.T) {
 		t.Errorf("0.9 reads %s as %+v, %v", value, seen, err)
 	}
 }
+
+func TestListedServerIsTakenFromAnEarlierRelease(t *testing.T) {
+	m := New(Config{Broker: "b1", Clock: clock.New(), Metrics: metric.New(), Logger: slog.New(slog.DiscardHandler)})
+	m.own = map[string]bool{"lab:1": true}
+	m.board.noteVersion(brokerKey+"old", &jetstream.RawStreamMsg{Data: []byte("old")})
+	m.board.players["lab"] = &player{Player: config.Player{Address: "lab:1"}, names: []string{"r0"}}
+	m.board.take(claimKey+"lab", []byte(`{"broker":"old","turn":7}`), 1)
+	if c := m.changes(m.admitted([]string{"b1", "old"}))["lab"]; c.Broker != "b1" || !c.Configured {
+		t.Errorf("the claim is %+v, so both brokers read the server", c)
+	}
+}
