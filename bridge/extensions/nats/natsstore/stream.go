@@ -264,6 +264,9 @@ func (s *Stream) apply(message []byte) error {
 			return fmt.Errorf("message %d: %w", next.sequence, err)
 		}
 	}
+	if h.kind == kindBegin && message[0] == store.FormatVersion { // no message of an earlier format counts after it
+		s.converter = migration.Converter{}
+	}
 	s.at = next
 	s.update(func(now *Status) { now.Sequence = next.sequence })
 	return nil
