@@ -3,6 +3,9 @@ package holds
 import (
 	"fmt"
 	"maps"
+	"reflect"
+	"slices"
+	"strings"
 	"testing"
 
 	"callboard/bridge/overlay/api"
@@ -56,10 +59,11 @@ func FuzzParseValues(f *testing.F) {
 	b := new(Book)
 	b.Add(*accept(b, "ada", "hold", "*").Hold)
 	b.Release("r0", nil, accept(b, "ada", "release", "r0").Release)
-	state := b.State()
-	f.Add(api.EncodeValue(state.Seen), api.EncodeValue(state.Orders[0]))
-	f.Fuzz(func(t *testing.T, seen, order string) {
-		state, _ := ParseValues(api.Values{seenKey: seen, "b\t1": order})
+	values := b.State().Values()
+	keys := slices.Sorted(maps.Keys(values))
+	f.Add(values[keys[0]], values[keys[1]], values[seenKey])
+	f.Fuzz(func(t *testing.T, order, release, seen string) {
+		state, _ := ParseValues(api.Values{keys[0]: order, keys[1]: release, seenKey: seen})
 		b := new(Book)
 		b.Merge(state)
 		stored := b.State().Values()
@@ -68,6 +72,22 @@ func FuzzParseValues(f *testing.F) {
 			t.Errorf("%v was read as %+v, without %v", stored, again, unread)
 		}
 	})
+}
+
+func TestReleaseStoresOnlyItsScope(t *testing.T) {
+	b := new(Book)
+	b.Add(*accept(b, "ada", "hold", "*").Hold)
+	b.Release("r0", nil, accept(b, "ada", "release", "r0").Release)
+	before := b.State().Values()
+	b.Release("r1", nil, accept(b, "ada", "release", "r1").Release)
+	changes := before.ChangesTo(b.State().Values())
+	if len(changes) != 1 || strings.Contains(fmt.Sprint(changes), "r0") {
+		t.Errorf("got the changes %q", changes)
+	}
+	restored, unread := ParseValues(b.State().Values())
+	if unread != nil || !reflect.DeepEqual(restored, b.State()) {
+		t.Errorf("%+v was restored as %+v, with the error %v", b.State(), restored, unread)
+	}
 }
 
 func TestLatestEndIsKeptLongest(t *testing.T) {

@@ -66,8 +66,9 @@ var cases = map[string]struct {
 			set(`#order {"of":{"broker":"b","number":8},"released":{"pattern":"r1"}}`), set(`#order {"of":{"broker":"b","number":8},"end_rank":3}`),
 			set(`#order {"order":{"broker":"b","number":8,"pattern":"r*","since":1}}`)),
 		api.Spaces{api.SpaceOrders: {
-			"seen": `{"b":10,"c":1}`,
-			"b\t8": `{"broker":"b","end_rank":3,"ended":true,"number":8,"pattern":"r*","released":[{"pattern":"r1"}],"since":1}`,
+			"seen":       `{"b":10,"c":1}`,
+			"b\t8":       `{"broker":"b","end_rank":3,"ended":true,"number":8,"pattern":"r*","since":1}`,
+			"b\t8\tr1\t": `{"broker":"b","number":8,"released":[{"pattern":"r1"}]}`,
 		}},
 	},
 	"members": {

@@ -81,11 +81,16 @@ func holdValues(facts []fact) api.Values {
 
 // orderKey is one fact of the holds on patterns. It has Seen, Order, or Of with one of the last two.
 type orderKey struct {
-	Seen     *stamp          `json:"seen"`
-	Order    *stamp          `json:"order"` // and the other fields of a hold
-	Of       stamp           `json:"of"`
-	Released json.RawMessage `json:"released"`
-	EndRank  uint64          `json:"end_rank"`
+	Seen     *stamp `json:"seen"`
+	Order    *stamp `json:"order"` // and the other fields of a hold
+	Of       stamp  `json:"of"`
+	Released *scope `json:"released"`
+	EndRank  uint64 `json:"end_rank"`
+}
+
+type scope struct {
+	Pattern string `json:"pattern,omitempty"`
+	Allowed string `json:"allowed,omitempty"`
 }
 
 const seenID = "seen"
@@ -97,14 +102,15 @@ func orderGroup(key string) (group, bool) {
 		return group{api.SpaceOrders, seenID}, ok
 	case o.Order != nil:
 		return group{api.SpaceOrders, o.Order.key()}, ok
+	case o.Released != nil:
+		return group{api.SpaceOrders, api.JoinKey(o.Of.key(), o.Released.Pattern, o.Released.Allowed)}, ok
 	}
-	return group{api.SpaceOrders, o.Of.key()}, ok && (o.Released != nil || o.EndRank > 0)
+	return group{api.SpaceOrders, o.Of.key()}, ok && o.EndRank > 0
 }
 
 func orderValue(id string, facts []fact) string {
 	seen := map[string]uint64{}
 	var order object
-	var released []json.RawMessage
 	var endRank uint64
 	for _, f := range facts {
 		switch o, _ := parse[orderKey](f.key, orderPrefix); {
@@ -114,7 +120,7 @@ func orderValue(id string, facts []fact) string {
 			whole, _ := parse[struct{ Order object }](f.key, orderPrefix)
 			order = whole.Order
 		case o.Released != nil:
-			released = append(released, o.Released)
+			return api.EncodeValue(object{"broker": encode(o.Of.Broker), "number": encode(o.Of.Number), "released": encode([]*scope{o.Released})})
 		default:
 			endRank = max(endRank, o.EndRank)
 		}
@@ -124,9 +130,6 @@ func orderValue(id string, facts []fact) string {
 	}
 	if order == nil {
 		return ""
-	}
-	if released != nil {
-		order["released"] = encode(released)
 	}
 	if endRank > 0 {
 		order["ended"] = encode(true)

@@ -215,7 +215,7 @@ func (s *Service) resumeHost(h *host) {
 	s.mirror(h)
 }
 
-// mirror brings a host and its keys up to date with what the robot makes of its devices.
+// mirror brings a host and its stored values up to date with what the robot makes of its devices.
 func (s *Service) mirror(h *host) {
 	h.statuses = s.robots.Publishers().Statuses(h.robot)
 	var members []published.Device

@@ -57,7 +57,7 @@ func (o *Orders) Accept(m protocol.Command, from sender.Sender, grant clientapi.
 // Restore opens the book with the stored orders, and lists those that stand.
 func (o *Orders) Restore() {
 	o.Book.Start(string(o.Network.ID), uint64(o.Network.Now()), o.Network.IsLinked())
-	o.Book.Merge(o.Store.StoredOrders())
+	o.Book.Merge(o.Store.RestoreOrders())
 	for _, h := range o.Book.Standing() {
 		o.Network.Log.Warn("a hold on a pattern is standing; it holds each matching robot until it is released",
 			"pattern", h.Pattern, "held_by", holds.List{h}.Describe(o.Network.Now().Seconds()))

@@ -3,6 +3,7 @@ package stored
 import (
 	"context"
 	"fmt"
+	"maps"
 
 	"callboard/bridge/drive/holds"
 	"callboard/bridge/drive/ledger"
@@ -46,9 +47,15 @@ func (m *Mirror) OrderChanges(book *holds.Book) []api.Record {
 	return m.values(api.SpaceOrders).ChangesTo(book.State().Values()).Records(api.SpaceOrders)
 }
 
-// StoredOrders returns the orders in the store.
-func (m *Mirror) StoredOrders() holds.State {
-	state, _ := holds.ParseValues(m.values(api.SpaceOrders)) // see Unread
+// RestoreOrders returns the orders in the store. It forgets those that it cannot read, so that they stay there; see Unread.
+func (m *Mirror) RestoreOrders() holds.State {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	maps.DeleteFunc(m.spaces[api.SpaceOrders], func(key, value string) bool {
+		_, unread := holds.ParseValues(api.Values{key: value})
+		return unread != nil
+	})
+	state, _ := holds.ParseValues(m.spaces[api.SpaceOrders])
 	return state
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"testing"
 
+	"callboard/bridge/drive/holds"
 	"callboard/bridge/drive/ledger"
 	"callboard/bridge/overlay/api"
 )
@@ -37,5 +38,18 @@ func TestLossRevivesClearedStop(t *testing.T) {
 		if len(next.OwedStops()) != 1 {
 			t.Error("no stop is owed after a loss")
 		}
+	}
+}
+
+func TestUnreadOrderIsReportedAndStays(t *testing.T) {
+	m := New(storeAtOnce)
+	m.Restore(api.Values{"b\t1": "{"}.Records(api.SpaceOrders))
+	if m.Unread() == nil {
+		t.Error("it is not reported")
+	}
+	var book holds.Book
+	book.Merge(m.RestoreOrders())
+	if changes := m.OrderChanges(&book); changes != nil {
+		t.Errorf("got the change %+v", changes[0])
 	}
 }
