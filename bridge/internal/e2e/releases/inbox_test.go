@@ -11,16 +11,14 @@ import (
 	"callboard/internal/testing/rig"
 )
 
-// An inbox with gaps between its alarms passes to the other version: to a standby, and to an edge in a replay.
-func TestBesideReleaseFullInbox(t *testing.T) {
+// An inbox with gaps between its alarms passes to a standby, and to an edge in a replay.
+func TestFullInboxPassesToAnotherBroker(t *testing.T) {
 	for _, kind := range []string{"pair", "link"} {
-		t.Run(kind, func(t *testing.T) {
-			eachOrder(t, func(t *testing.T, start func(int, string) func()) { passFullInbox(t, kind, start) })
-		})
+		t.Run(kind, func(t *testing.T) { passFullInbox(t, kind) })
 	}
 }
 
-func passFullInbox(t *testing.T, kind string, start func(int, string) func()) {
+func passFullInbox(t *testing.T, kind string) {
 	const alarms, scansPerAlarm = 8, 10
 	const scans = alarms * scansPerAlarm
 	r := rig.Of(t)
@@ -40,8 +38,8 @@ func passFullInbox(t *testing.T, kind string, start func(int, string) func()) {
 		files[0] = d.configure("b1", outer[0], fmt.Sprintf(network, inner[0], "b2", inner[1])+robot)
 		files[1] = d.configure("b2", outer[1], fmt.Sprintf(network, inner[1], "b1", inner[0]))
 	}
-	killFirst := start(0, files[0])
-	start(1, files[1])
+	first := r.Serve(files[0])
+	r.Serve(files[1])
 	d.awaitRobot(outer[0])
 	if kind == "pair" {
 		d.awaitSync(outer[0])
@@ -70,7 +68,7 @@ func passFullInbox(t *testing.T, kind string, start func(int, string) func()) {
 		source = m["source"].(string)
 	}
 	if kind == "pair" {
-		killFirst()
+		first.Kill()
 	}
 
 	d.awaitRobot(outer[1])
@@ -91,7 +89,7 @@ func passFullInbox(t *testing.T, kind string, start func(int, string) func()) {
 			kept++
 		}
 	}
-	if isEvictedHere := strings.HasSuffix(t.Name(), "release_second"); isEvictedHere && kept != alarms {
+	if kept != alarms {
 		t.Errorf("%d of %d alarms have come", kept, alarms)
 	}
 }

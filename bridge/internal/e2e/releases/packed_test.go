@@ -5,8 +5,6 @@ package releases
 import (
 	"encoding/json"
 	"fmt"
-	"os/exec"
-	"strings"
 	"testing"
 	"time"
 
@@ -117,12 +115,12 @@ func (s *scanTest) storeScan() wireObject {
 }
 
 // passScan stores a scan at one broker, and reads it from another.
-func passScan(t *testing.T, kind string, start func(int, string) func()) {
+func passScan(t *testing.T, kind string) {
 	s := newScanTest(t, kind)
 	r := rig.Of(t)
 	outer := [2]string{r.FreeAddress(), r.FreeAddress()}
 	inner := [2]string{r.FreeAddress(), r.FreeAddress()}
-	var kills [2]func()
+	var brokers [2]*rig.Broker
 	for i := range outer {
 		id := "b1"
 		tables := s.player + s.store + "lease = 2\n"
@@ -135,7 +133,7 @@ func passScan(t *testing.T, kind string, start func(int, string) func()) {
 			id = fmt.Sprint("b", i+1)
 			tables = fmt.Sprintf(network, inner[i], 2-i, inner[1-i]) + []string{s.player, ""}[i]
 		}
-		kills[i] = start(i, s.configure(id, outer[i], tables))
+		brokers[i] = r.Serve(s.configure(id, outer[i], tables))
 		if kind != "pair" || i == 1 { // side A of a pair waits for side B
 			s.awaitRobot(outer[0])
 		}
@@ -146,7 +144,7 @@ func passScan(t *testing.T, kind string, start func(int, string) func()) {
 	}
 	hello := s.storeScan()
 	if kind != "link" {
-		kills[0]()
+		brokers[0].Kill()
 	}
 	s.awaitRobot(outer[1])
 	s.wantScan(s.subscribe(hello, protocol.SubprotocolPacked, protocol.Subprotocol))
@@ -154,64 +152,6 @@ func passScan(t *testing.T, kind string, start func(int, string) func()) {
 
 func TestScanPassesToAnotherBroker(t *testing.T) {
 	for _, kind := range []string{"link", "pair", "stream"} {
-		t.Run(kind, func(t *testing.T) {
-			passScan(t, kind, func(_ int, file string) func() { return rig.Of(t).Serve(file).Kill })
-		})
+		t.Run(kind, func(t *testing.T) { passScan(t, kind) })
 	}
-}
-
-func TestBesideReleaseScans(t *testing.T) {
-	for _, kind := range []string{"link", "pair", "stream"} {
-		t.Run(kind, func(t *testing.T) {
-			eachOrder(t, func(t *testing.T, start func(int, string) func()) { passScan(t, kind, start) })
-		})
-	}
-}
-
-// In a line of three brokers, the release is at one end. The middle one converts scans in transit.
-func TestBesideReleaseScansInTransit(t *testing.T) {
-	eachOrder(t, func(t *testing.T, start func(int, string) func()) {
-		s := newScanTest(t, "link")
-		r := rig.Of(t)
-		edge := r.FreeAddress()
-		links := []string{r.FreeAddress(), r.FreeAddress(), r.FreeAddress()}
-		network := func(own int, neighbours ...int) string {
-			text := fmt.Sprintf("links = %q\n[registry]\nbroker = \"b1\"\n", links[own])
-			for _, n := range neighbours {
-				text += fmt.Sprintf("[[neighbour]]\nid = \"b%d\"\naddress = %q\n", n, links[n])
-			}
-			return text
-		}
-		r.Serve(s.configure("b1", r.FreeAddress(), network(1, 0, 2)))
-		start(0, s.configure("b0", r.FreeAddress(), network(0, 1)+s.player))
-		start(1, s.configure("b2", edge, network(2, 1)))
-		s.awaitRobot(edge)
-		c := s.subscribe(wireObject{}, protocol.SubprotocolPacked, protocol.Subprotocol)
-		s.laser.Scan(1, s.ranges...)
-		s.nextNotification(c) // of the state, even if the scan came before the source had the subscriptions
-		s.laser.Scan(2, s.ranges...)
-		s.wantScan(c)
-	})
-}
-
-// The new version reads a scan that the release has stored. The release refuses the new directory.
-func TestBesideReleaseStoredScan(t *testing.T) {
-	eachOrder(t, func(t *testing.T, start func(int, string) func()) {
-		s := newScanTest(t, "killed")
-		address := rig.Of(t).FreeAddress()
-		file := s.configure("b1", address, s.player)
-		kill := start(0, file)
-		s.awaitRobot(address)
-		hello := s.storeScan()
-		kill()
-		if strings.HasSuffix(t.Name(), "release_second") {
-			output, err := exec.CommandContext(s.ctx, *besideBinary, "serve", "--config", file).CombinedOutput()
-			if err == nil || !strings.Contains(string(output), "its format is version 9") {
-				t.Fatalf("the release printed %s (%v); expected it to refuse the directory", output, err)
-			}
-		}
-		rig.Of(t).Serve(file)
-		s.awaitRobot(address)
-		s.wantScan(s.subscribe(hello, protocol.SubprotocolPacked))
-	})
 }

@@ -336,6 +336,20 @@ func (d *deployment) start(players string, run func(configuration string)) {
 	})
 }
 
+// configure writes the configuration file of a broker. more continues the [broker] table.
+func (d *deployment) configure(id, address, more string) (file string) {
+	file = filepath.Join(d.t.TempDir(), "callboard.toml")
+	text := fmt.Sprintf("[beacon]\nannounce = false\n[broker]\nid = %q\nlisten = %q\ndata = \"data\"\n%s", id, address, more)
+	d.must(os.WriteFile(file, []byte(text), 0o600))
+	return file
+}
+
+// awaitRobot waits until the broker at address has a robot, and makes it the one that hello dials.
+func (d *deployment) awaitRobot(address string) {
+	d.address = address
+	d.until("the robot is up", func() bool { return benchtest.Up(d.ctx, "http://"+address, 1) == nil })
+}
+
 // wireClient speaks the protocol directly, so that nothing is acknowledged implicitly.
 type wireClient struct {
 	*websocket.Conn
