@@ -6,15 +6,18 @@ import (
 	"encoding/json"
 	"fmt"
 	"os/exec"
+	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 
 	"callboard/internal/testing/brokertest"
 	"callboard/internal/testing/rig"
 )
 
-// The range of a scan, in m, tells its purpose.
+// The range of a scan, in m, shows its purpose.
 const (
 	idleRange  = 0.1 // keeps r1 up, and does not match
 	probeRange = 0.5 // is repeated until one arrives
@@ -38,7 +41,7 @@ func TestUpgrade(t *testing.T) {
 }
 
 // One broker of a pool starts late, so the other first takes over its robot. Nothing matches meanwhile,
-// because a newer match can then turn the waiting ones into a gap, as the manual says.
+// because the manual allows a gap for the matches of that time.
 func TestUpgradeStaggeredPool(t *testing.T) {
 	for first, name := range []string{"b1 first", "b2 first"} {
 		t.Run(name, func(t *testing.T) {
@@ -61,7 +64,7 @@ func TestUpgradeStaggeredPool(t *testing.T) {
 // upgrade runs the last release, stops it, calls startCurrent, and checks that nothing is lost.
 func (n *installation) upgrade(startCurrent func()) {
 	n.startAll(n.previous)
-	hello, watch := n.leaveMatches()
+	absent, connected := n.leaveMatches()
 	n.holdMovingBase()
 
 	for _, m := range n.members() {
@@ -72,13 +75,11 @@ func (n *installation) upgrade(startCurrent func()) {
 
 	n.wantBaseHeld()
 	n.awaitShares()
-	returned := n.resume(hello)
-	messages := receiveThrough(returned, scansBefore)
-	n.sendScans(watch, scansAfter)
-	messages = append(messages, receiveThrough(returned, scansAfter)...)
+	n.startWatch(absent)
+	n.sendScans(scansAfter, absent, connected)
 	all := slices.Concat(scansBefore, scansAfter)
-	wantScans(n.t, "the absent client", messages, all)
-	wantScans(n.t, "the connected client", n.printedBy(watch), all)
+	n.wantScans(absent, all)
+	n.wantScans(connected, all)
 	n.releaseBase()
 }
 
@@ -87,7 +88,7 @@ func TestUpgradeUndone(t *testing.T) {
 	n := newInstallation(t, "single")
 	broker := n.brokers[0]
 	n.startAll(n.previous)
-	hello, _ := n.leaveMatches()
+	absent, _ := n.leaveMatches()
 	n.holdMovingBase()
 	n.stopAll()
 	restore := n.backUp(broker)
@@ -101,58 +102,78 @@ func TestUpgradeUndone(t *testing.T) {
 	restore()
 	n.startAll(n.previous)
 	n.wantBaseHeld()
-	wantScans(t, "the absent client", receiveThrough(n.resume(hello), scansBefore), scansBefore)
+	n.startWatch(absent)
+	n.sendScans(nil, absent)
+	n.wantScans(absent, scansBefore)
 	n.releaseBase()
 }
 
-// leaveMatches sends scansBefore to two clients. One is absent, and resumes with hello. The other
-// is the last release's watch, which keeps running.
-func (n *installation) leaveMatches() (hello wireObject, watch *rig.Log) {
-	const condition = "laser.min > 0.2"
-	n.awaitRobots()
-	n.awaitShares()
-	subscription := wireObject{"id": "a", "condition": condition, "robots": []string{"r1"}, "select": wireObject{"range": "laser.min"}}
-	absent, hello := n.join("absent", []any{subscription})
-	absent.Close()
+// watcher is a client: the last release's watch of r1's scans.
+type watcher struct {
+	name    string
+	session string   // the file of --resume
+	output  *rig.Log // stdout of all its processes
+	notes   *rig.Log // stderr, which has the gaps
+	process *exec.Cmd
+}
 
-	args := []string{"watch", condition, "--robot", "r1", "--select", "range=laser.min", "--json", "--broker", "ws://" + n.address + "/ws"}
+func (n *installation) newWatcher(name string) *watcher {
+	w := &watcher{name: name, session: filepath.Join(n.dir, name)}
+	w.output = n.rig.NewLog("stdout of " + name)
+	w.notes = n.rig.NewLog("stderr of " + name)
+	n.startWatch(w)
+	return w
+}
+
+// startWatch starts or resumes a watcher.
+func (n *installation) startWatch(w *watcher) {
+	args := []string{"watch", "laser.min > 0.2", "--robot", "r1", "--select", "range=laser.min", "--json", "--resume", w.session}
+	args = append(args, "--broker", "ws://"+n.address+"/ws")
 	for _, m := range n.brokers {
 		if n.hasOneActive() && m.address != n.address {
 			args = append(args, "--broker", "ws://"+m.address+"/ws")
 		}
 	}
-	watch = n.rig.NewLog("stdout of watch")
-	process := exec.Command(n.previous, args...)
-	process.Stdout = watch
-	process.Stderr = n.rig.NewLog("stderr of watch")
-	n.spawn(process)
-	n.sendScans(watch, scansBefore)
-	return hello, watch
+	w.process = exec.Command(n.previous, args...)
+	w.process.Stdout = w.output
+	w.process.Stderr = w.notes
+	n.spawn(w.process)
 }
 
-// sendScans waits until r1's scans reach watch, then sends a scan of each range, and waits for the last.
-func (n *installation) sendScans(watch *rig.Log, ranges []float32) {
+// leaveMatches sends scansBefore to two clients, after one of them has exited.
+func (n *installation) leaveMatches() (absent, connected *watcher) {
+	n.awaitRobots()
+	n.awaitShares()
+	absent = n.newWatcher("absent")
+	connected = n.newWatcher("connected")
+	n.sendScans(nil, absent, connected)
+	n.must(absent.process.Process.Signal(syscall.SIGTERM))
+	n.must(absent.process.Wait())
+	n.sendScans(scansBefore, connected)
+	return absent, connected
+}
+
+// sendScans waits until r1's scans reach the watchers, then sends a scan of each range, and waits for the last.
+func (n *installation) sendScans(ranges []float32, watchers ...*watcher) {
 	n.t.Helper()
-	earlier := n.scanTime
-	n.until("watch prints a new scan", func() bool {
+	havePrintedSince := func(time float64) bool {
+		for _, w := range watchers {
+			if !slices.ContainsFunc(n.printedBy(w), func(m scanMessage) bool { return m.Time >= time }) {
+				return false
+			}
+		}
+		return true
+	}
+	n.scan(probeRange)
+	firstProbe := n.scanTime
+	n.until("a new scan is printed", func() bool {
 		n.scan(probeRange)
-		return slices.ContainsFunc(n.printedBy(watch), func(m scanMessage) bool { return m.Time > earlier })
+		return havePrintedSince(firstProbe)
 	})
 	for _, distance := range ranges {
 		n.scan(distance)
 	}
-	n.until("watch prints the last scan", func() bool {
-		return slices.ContainsFunc(n.printedBy(watch), func(m scanMessage) bool { return m.Time == n.scanTime })
-	})
-}
-
-func (n *installation) resume(hello wireObject) *wireClient {
-	n.t.Helper()
-	c := n.hello(hello)
-	if c.welcome["session"] != hello["session"] {
-		n.t.Fatalf("got %v; expected the session %v", c.welcome, hello["session"])
-	}
-	return c
+	n.until("the last scan is printed", func() bool { return havePrintedSince(n.scanTime) })
 }
 
 // holdMovingBase drives r0, and stops it with a hold.
@@ -196,58 +217,47 @@ func (n *installation) releaseBase() {
 	n.base.WantMotions(0.5, 0.2)
 }
 
-// scanMessage is a notification of a scan, or another message to its subscriber.
+// scanMessage is a notification of a scan.
 type scanMessage struct {
-	Op            string
 	Time          float64
 	Subscriptions []struct{ Values struct{ Range float32 } }
 }
 
-// printedBy returns the notifications and gaps that watch has printed so far.
-func (n *installation) printedBy(watch *rig.Log) (messages []scanMessage) {
-	for line := range strings.Lines(watch.String()) {
+// printedBy returns the notifications that a watcher has printed so far.
+func (n *installation) printedBy(w *watcher) (messages []scanMessage) {
+	for line := range strings.Lines(w.output.String()) {
 		if !strings.HasSuffix(line, "\n") {
 			break
 		}
 		var m scanMessage
 		n.must(json.Unmarshal([]byte(line), &m))
-		if m.Op == "gap" || len(m.Subscriptions) > 0 {
+		if len(m.Subscriptions) > 0 {
 			messages = append(messages, m)
 		}
 	}
 	return messages
 }
 
-// receiveThrough returns a client's messages up to a gap, or to the scan with the last of the ranges.
-func receiveThrough(c *wireClient, ranges []float32) (messages []scanMessage) {
-	c.d.t.Helper()
-	for {
-		fields := c.next("notify", "gap")
-		c.ack(fields)
-		text, err := json.Marshal(fields)
-		c.d.must(err)
-		var m scanMessage
-		c.d.must(json.Unmarshal(text, &m))
-		messages = append(messages, m)
-		if m.Op == "gap" || m.Subscriptions[0].Values.Range == ranges[len(ranges)-1] {
-			return messages
-		}
-	}
-}
+var gapNote = regexp.MustCompile(`.*(was lost|were lost|may be missing|sequence of source).*`)
 
-// wantScans checks that messages have no gap, no scan twice or out of order, and all numbered scans.
-func wantScans(t *testing.T, client string, messages []scanMessage, want []float32) {
-	t.Helper()
+// wantScans checks that a watcher has reported no gap, and has printed no scan twice or out of order.
+// Apart from the probes, it must have printed the scans in want.
+func (n *installation) wantScans(w *watcher, want []float32) {
+	n.t.Helper()
+	if gap := gapNote.FindString(w.notes.String()); gap != "" {
+		n.t.Errorf("the %s client reports: %s", w.name, gap)
+	}
+	messages := n.printedBy(w)
 	var got []float32
 	for i, m := range messages {
-		if m.Op == "gap" || i > 0 && m.Time <= messages[i-1].Time {
-			t.Fatalf("%s got %+v after %+v", client, m, messages[:i])
+		if i > 0 && m.Time <= messages[i-1].Time {
+			n.t.Fatalf("the %s client got %+v after %+v", w.name, m, messages[:i])
 		}
 		if distance := m.Subscriptions[0].Values.Range; distance != probeRange {
 			got = append(got, distance)
 		}
 	}
 	if !slices.Equal(got, want) {
-		t.Errorf("%s got the scans %v; expected %v", client, got, want)
+		n.t.Errorf("the %s client got the scans %v; expected %v", w.name, got, want)
 	}
 }
