@@ -1,9 +1,10 @@
 package iface
 
 import (
+	"maps"
 	"reflect"
+	"slices"
 
-	"callboard/internal/sorting"
 	"callboard/player"
 	"callboard/player/xdr"
 )
@@ -145,7 +146,7 @@ func HasData(i player.Interface) bool {
 // Messages returns all messages, ordered by interface, type and subtype.
 func Messages() []*Message {
 	all := make([]*Message, 0, len(messages))
-	for _, k := range sorting.Keys(messages) {
+	for _, k := range slices.Sorted(maps.Keys(messages)) {
 		all = append(all, messages[k])
 	}
 	return all
