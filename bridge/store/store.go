@@ -209,7 +209,7 @@ func (s *Store) mark(m marker, sync bool) error {
 }
 
 func versionError(version int) error {
-	return fmt.Errorf("its format is version %d, and this program reads versions %d to %d; start the program that wrote it, or move the directory away (notifications stored for absent clients are then lost)",
+	return fmt.Errorf("its format is version %d, and this program reads versions %d to %d; start the program that wrote it, or move the directory away (its holds, and the notifications stored for absent clients, are then lost)",
 		version, OldestVersion, FormatVersion)
 }
 
