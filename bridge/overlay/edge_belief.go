@@ -27,6 +27,8 @@ type beliefs struct {
 	turns   map[string]api.Turn // by robot of a fleet: the latest that the client has readings of
 	helloAt api.Instant         // when the hello arrived
 
+	lateTurns map[string]api.Turn // by robot: the last turn found to be late, which saves a search for each of its readings
+
 	corrections corrections
 	replayEnds  smallmap.Map[string, uint64] // by source: the last number that an earlier connection may have delivered
 

@@ -122,6 +122,7 @@ func (b *edge) pump(in *inbox) {
 // reports whether there is none.
 func (b *edge) sendWaiting(in *inbox) (all bool) {
 	s, buf := in.session, &in.buf
+	first := buf.Next
 	for ; buf.Next < len(buf.Items); buf.Next++ {
 		it := &buf.Items[buf.Next]
 		switch {
@@ -149,6 +150,9 @@ func (b *edge) sendWaiting(in *inbox) (all bool) {
 			return false
 		case it.Reading.Turn != 0 && it.From > in.client.Seq:
 			if wait, late := b.inTurn(in, it.Reading); wait {
+				if in.watched && buf.Next > first { // another inbox may have waited for those items
+					b.wake(s)
+				}
 				return false
 			} else if late {
 				b.dropLate(in)

@@ -125,8 +125,11 @@ func (b *edge) reconcileRobot(s *session, robot string, pass *reconcile.Pass) bo
 	if b.mayLagClient(s, v, robot, up) {
 		return false
 	}
-	e := reconcile.Event{Name: robot, State: protocol.RobotAway, Since: max(v.heard, s.sawRunning(v))}
 	a := v.robots[robot]
+	if up && a.Turn > s.turns[robot] && s.canPlace(robot) && b.awaitsEarlier(s, robot, a.Turn) { // hearFrom would make them late
+		return false
+	}
+	e := reconcile.Event{Name: robot, State: protocol.RobotAway, Since: max(v.heard, s.sawRunning(v))}
 	if a != nil && a.Up == up {
 		e.Since = a.Since
 	}

@@ -48,28 +48,16 @@ func (b *edge) hearFrom(s *session, v *roster, robot string, t api.Turn) {
 }
 
 // inTurn decides on an inbox's next reading, which has a turn. It waits for readings of
-// earlier turns, and is late if the client has had a later one.
+// earlier turns, and is late if the client may have had a later one.
 func (b *edge) inTurn(in *inbox, r *api.Reading) (wait, late bool) {
 	s := in.session
-	had, known := s.turns[r.Robot]
-	if believed := reconcile.Source(&s.belief, r.Robot); !known && believed != "" && believed != in.key.Source {
-		for v := range b.rostersOf(s) {
-			if !v.known() && !v.out && b.network.Reaches(v.broker) {
-				in.yields, s.waits = true, true
-				return true, false
-			}
-			if a := v.robots[r.Robot]; a != nil && v.broker == believed && v.known() && !v.out {
-				had = s.lastTurnAt(v, a)
-			}
-		}
-		if a := b.rosters[in.key.Source].robots[r.Robot]; had == 0 && (a == nil || a.Left || a.Turn > r.Turn) {
-			return false, true // its turn is over, and nobody knows which came first
-		}
-	}
-	if r.Turn <= had {
+	if had := s.turns[r.Robot]; r.Turn <= had {
 		return false, r.Turn < had
 	}
-	if b.awaitsSources(s, r) {
+	if r.Turn == s.lateTurns[r.Robot] {
+		return false, true
+	}
+	if b.awaitsRosters(in, r) || b.awaitsSources(s, r) {
 		in.yields, s.waits = true, true
 		return true, false
 	}
@@ -77,10 +65,55 @@ func (b *edge) inTurn(in *inbox, r *api.Reading) (wait, late bool) {
 		s.waits = true
 		return true, false
 	}
+	if b.mayHaveHadLater(in, r) {
+		if s.lateTurns == nil {
+			s.lateTurns = map[string]api.Turn{}
+		}
+		s.lateTurns[r.Robot] = r.Turn
+		return false, true
+	}
 	s.work.Mark(r.Robot)
 	b.touch(s)
 	b.hearFrom(s, b.rosters[in.key.Source], r.Robot, r.Turn)
 	return false, false
+}
+
+// turnIsUnknown reports whether a client has last heard of r's robot from another source than
+// the inbox's, in a turn that this connection has not established.
+func (in *inbox) turnIsUnknown(r *api.Reading) bool {
+	believed := reconcile.Source(&in.session.belief, r.Robot)
+	return in.session.turns[r.Robot] == 0 && believed != "" && believed != in.key.Source
+}
+
+// awaitsRosters reports whether mayHaveHadLater lacks the roster of a reachable source.
+func (b *edge) awaitsRosters(in *inbox, r *api.Reading) bool {
+	if !in.turnIsUnknown(r) {
+		return false
+	}
+	for v := range b.rostersOf(in.session) {
+		if !v.known() && !v.out && b.network.Reaches(v.broker) {
+			return true
+		}
+	}
+	return false
+}
+
+// mayHaveHadLater reports whether a client may have had a later turn than r's. It follows
+// sendEarlier: an earlier reading that waited at the client's last source proves that it has not.
+// Without one, the rosters decide.
+func (b *edge) mayHaveHadLater(in *inbox, r *api.Reading) bool {
+	s := in.session
+	if !in.turnIsUnknown(r) {
+		return r.Turn < s.turns[r.Robot]
+	}
+	believed := reconcile.Source(&s.belief, r.Robot)
+	for v := range b.rostersOf(s) {
+		if a := v.robots[r.Robot]; a != nil && a.Turn != 0 && v.broker == believed && v.known() && !v.out {
+			return r.Turn < s.lastTurnAt(v, a)
+		}
+	}
+	a := b.rosters[in.key.Source].robots[r.Robot]
+	return a == nil || a.Left || a.Turn > r.Turn // its turn is over, and nobody knows which came first
 }
 
 // awaitsSources reports whether a source that a returning client has never heard of may hold an
@@ -106,38 +139,91 @@ func (s *session) lastTurnAt(v *roster, a *api.Availability) api.Turn {
 	return a.Turn
 }
 
-// mayBringEarlier reports whether readings of a robot's turns before r's may be in flight to an inbox.
-func (b *edge) mayBringEarlier(in *inbox, r *api.Reading) bool {
-	if !b.expects(in) || slices.ContainsFunc(in.buf.Items[in.buf.Next:], func(it buffer.Item) bool {
-		return it.Reading != nil && it.Reading.Robot == r.Robot && it.Reading.Turn > r.Turn
+// canPlace reports whether the edge knows the source or turn in which a client last heard of a robot.
+// Without that, a reading that it waits for could be one that the client has left behind.
+func (s *session) canPlace(robot string) bool { return s.reports || s.turns[robot] != 0 }
+
+// mayBringEarlier reports whether readings of a robot's turns before t may be in flight to an inbox.
+func (b *edge) mayBringEarlier(in *inbox, robot string, t api.Turn) bool {
+	if in.ended || !b.expects(in) || slices.ContainsFunc(in.buf.Items[in.buf.Next:], func(it buffer.Item) bool {
+		return it.Reading != nil && it.Reading.Turn > t && it.Reading.Robot == robot
 	}) {
 		return false
 	}
-	if in.key.Source == reconcile.Source(&in.session.belief, r.Robot) {
+	s := in.session
+	if in.key.Source == reconcile.Source(&s.belief, robot) {
 		return true
 	}
-	v := b.rosters[in.key.Source] // the robot may have passed through while the client was absent
-	a := v.robots[r.Robot]
-	return !in.yields && (!v.known() || a != nil && (api.TurnBefore(a.Turn, r.Turn) || api.TurnBefore(a.Prior, r.Turn)))
+	// The robot may have passed through while the client was absent, and a restart erases that from the roster.
+	justReturned := b.now < s.helloAt+api.LeasePeriods*api.Instant(b.cfg.Heartbeat)
+	if s.canPlace(robot) && (justReturned || in.buf.Last < in.far.snapshot.last) {
+		return true
+	}
+	v := b.rosters[in.key.Source]
+	a := v.robots[robot]
+	return !v.known() || a != nil && (api.TurnBefore(a.Turn, t) || api.TurnBefore(a.Prior, t))
+}
+
+// findEarlier returns the position of the first waiting reading of a robot's turns before t:
+// 0 for the inbox's next item, and -1 if there is none.
+func (in *inbox) findEarlier(robot string, t api.Turn) int {
+	return slices.IndexFunc(in.buf.Items[in.buf.Next:], func(it buffer.Item) bool {
+		return it.Reading != nil && api.TurnBefore(it.Reading.Turn, t) && it.Reading.Robot == robot
+	})
+}
+
+// awaitsEarlier reports whether any inbox may still deliver a robot's turns before t.
+// The session is woken when that changes.
+func (b *edge) awaitsEarlier(s *session, robot string, t api.Turn) bool {
+	for _, in := range s.inboxes {
+		if b.mayBringEarlier(in, robot, t) || in.findEarlier(robot, t) >= 0 {
+			in.watched = true
+			return true
+		}
+	}
+	return false
+}
+
+// waitsFor reports whether an inbox's next reading waits for one in target, directly or through other inboxes.
+func (in *inbox) waitsFor(target *inbox) bool {
+	reached := []*inbox{in}
+	for i := 0; i < len(reached); i++ {
+		buf := &reached[i].buf
+		if !reached[i].yields || buf.Next == len(buf.Items) || buf.Items[buf.Next].Reading == nil {
+			continue
+		}
+		next := buf.Items[buf.Next].Reading
+		for _, other := range in.session.inboxes {
+			if slices.Contains(reached, other) || other.findEarlier(next.Robot, next.Turn) < 0 {
+				continue
+			}
+			if other == target {
+				return true
+			}
+			reached = append(reached, other)
+		}
+	}
+	return false
 }
 
 // sendEarlier sends the readings of a robot's earlier turns from the session's other inboxes.
-// It reports whether that is done. Of an inbox that waits itself only the next item counts,
-// so no two wait for each other.
+// It reports whether that is done. Two brokers that read at the same time can each have an earlier
+// turn of one robot after a later turn of another. Of an inbox that waits for this one, only the
+// next item therefore counts.
 func (b *edge) sendEarlier(in *inbox, r *api.Reading) bool {
 	s := in.session
 	waits := func(other *inbox) bool {
-		if other != in && b.mayBringEarlier(other, r) {
-			other.watched = true
-			return true
+		if other == in {
+			return false
 		}
-		waiting := other.buf.Items[other.buf.Next:]
-		if other.yields {
-			waiting = waiting[:min(1, len(waiting))]
+		if !b.mayBringEarlier(other, r.Robot, r.Turn) {
+			at := other.findEarlier(r.Robot, r.Turn)
+			if at < 0 || at > 0 && other.waitsFor(in) {
+				return false
+			}
 		}
-		return slices.ContainsFunc(waiting, func(it buffer.Item) bool {
-			return it.Reading != nil && api.TurnBefore(it.Reading.Turn, r.Turn) && it.Reading.Robot == r.Robot
-		})
+		other.watched = true
+		return true
 	}
 	in.yields = true
 	for _, other := range slices.Clone(s.inboxes) {
