@@ -51,6 +51,9 @@ func (m *Matcher) compileArgument(a condition.Argument) *argument {
 	}
 	sub := &Subscription{program: evaluator.Condition, isArgument: true}
 	sub.addTrack(sub.program)
+	if sub.temporal() && !out.isOfLimit() { // limits have a history of their own, which waits for no second scanner
+		sub.stepUse = repeatedForSeveral
+	}
 	probe, problem := m.NewProbe(sub)
 	if problem != nil {
 		out.failure = problem.Message

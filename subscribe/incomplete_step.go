@@ -48,8 +48,8 @@ func (s *Session) testWaiting(a *view.Arrival) {
 
 // evaluateWaiting is testWaiting for the arguments of fleet functions.
 func (t *ticker) evaluateWaiting(a *view.Arrival, epoch uint32) {
-	time, ok := t.poses.TimeOf(a.Steady() - t.robot.Lead(a.Device.Addr))
-	if ok && len(t.contributor.contributions) > 0 && t.contributor.take(a, view.Moment{Epoch: epoch, Time: time}) {
+	at, ok := t.momentOf(a, epoch)
+	if ok && len(t.contributor.contributions) > 0 && t.contributor.take(a, at) {
 		t.reportValues(epoch)
 	}
 }

@@ -65,23 +65,7 @@ func (s *Session) continueStep(a *view.Arrival) {
 
 // testEarlierReadings tests the readings of other kinds that share a new reading's stamp.
 func (s *Session) testEarlierReadings(a *view.Arrival) {
-	log := &s.feed.health.Stamps
-	arrived := log.Find(stamps.IDOf(a))
-	if arrived == nil || a.Kind == view.KindTopic || log.DueWith(arrived, a.Kind.Set()) != 0 {
-		return
-	}
-	s.eval.arrivedKind = a.Kind.Set()
-	defer func() { s.eval.arrivedKind = 0 }()
-	for i := range log.Devices {
-		d := &log.Devices[i]
-		if d.Kind == a.Kind || d.Kind == view.KindTopic || !d.SharesStampWith(arrived) {
-			continue
-		}
-		address := player.Addr{Interf: d.Interf, Index: d.Index}
-		earlier := s.eval.robot.Last(address)
-		if earlier == nil || earlier.Kind != d.Kind || !s.eval.robot.Reports(address) {
-			continue
-		}
+	s.eval.eachEarlierReading(a, func(earlier *view.Arrival) {
 		s.eval.sample(&s.load, earlier)
 		s.findMatches(earlier)
 		if len(s.found) > 0 {
@@ -90,7 +74,46 @@ func (s *Session) testEarlierReadings(a *view.Arrival) {
 		if s.config.Retested != nil {
 			s.config.Retested(earlier)
 		}
+	})
+}
+
+// eachEarlierReading visits the readings of other kinds that share a new reading's stamp, unless a further
+// one of its own kind is due. It changes the robot's arrival.
+func (v *evaluator) eachEarlierReading(a *view.Arrival, visit func(*view.Arrival)) {
+	log := &v.inputs.Stamps
+	kind := a.Kind
+	arrived := log.Find(stamps.IDOf(a))
+	if arrived == nil || kind == view.KindTopic || log.DueWith(arrived, kind.Set()) != 0 {
+		return
 	}
+	v.arrivedKind = kind.Set()
+	defer func() { v.arrivedKind = 0 }()
+	for i := range log.Devices {
+		d := &log.Devices[i]
+		if d.Kind == kind || d.Kind == view.KindTopic || !d.SharesStampWith(arrived) {
+			continue
+		}
+		address := player.Addr{Interf: d.Interf, Index: d.Index}
+		earlier := v.robot.Last(address)
+		if earlier != nil && earlier.Kind == d.Kind && v.robot.Reports(address) {
+			visit(earlier)
+		}
+	}
+}
+
+// sampleEarlierReadings is testEarlierReadings for the history of a fleet function's argument.
+func (h *history) sampleEarlierReadings(a *view.Arrival) {
+	eval := h.eval
+	if eval.robot.Several() == 0 || eval.isStepOver || !h.entry.sub.mayRepeatTests() {
+		return
+	}
+	tested := *a // the robot has one arrival for all devices
+	eval.eachEarlierReading(&tested, func(earlier *view.Arrival) {
+		eval.see(earlier)
+		h.sample(earlier, true)
+	})
+	*a = tested
+	eval.see(a)
 }
 
 // repeatsFor reports whether testEarlierReadings concerns an expression of a subscription that reads some kinds.

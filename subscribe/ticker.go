@@ -1,8 +1,6 @@
 package subscribe
 
 import (
-	"slices"
-
 	"callboard/player"
 	"callboard/subscribe/internal/posereport"
 	"callboard/subscribe/internal/stamps"
@@ -22,6 +20,7 @@ type ticker struct {
 	poses       posereport.Reporter
 	contributor contributor
 	frames      ticks.Sequencer
+	latest      int64  // µs, of the latest reading
 	trial       uint32 // of the latest reading
 	trialEpoch  uint32 // in which that began
 
@@ -68,14 +67,14 @@ func (t *ticker) take(a *view.Arrival, epoch uint32) {
 		t.trial = trial
 		t.trialEpoch = epoch
 	}
-	time, ok := t.poses.TimeOf(a.Steady() - t.robot.Lead(a.Device.Addr))
+	at, ok := t.momentOf(a, epoch)
 	if !t.poses.Announced && a.IsBase() {
 		t.poses.ReportExpected()
 	}
 	if !ok {
 		return
 	}
-	at := view.Moment{Epoch: epoch, Time: time}
+	t.latest = at.Time
 	if t.frames.Kinds.Has(a.Kind.Set()) {
 		if oldest, full := t.frames.Keep(a, t.onBaseClock(a, at)); full {
 			t.enterTick()
@@ -106,6 +105,12 @@ func (t *ticker) take(a *view.Arrival, epoch uint32) {
 	}
 }
 
+// momentOf returns the moment at which a reading counts for ticks. It reports false if the stamp is out of range.
+func (t *ticker) momentOf(a *view.Arrival, epoch uint32) (view.Moment, bool) {
+	time, ok := t.poses.TimeOf(a.Steady() - t.robot.Lead(a.Device.Addr))
+	return view.Moment{Epoch: epoch, Time: time}, ok
+}
+
 // onBaseClock moves the moment of a reading to the clock of the poses, if its stream has another that is behind.
 func (t *ticker) onBaseClock(a *view.Arrival, at view.Moment) view.Moment {
 	if a.IsBase() || t.robot.Positions() == 0 || t.poses.Config.Arrival {
@@ -124,8 +129,8 @@ func (t *ticker) evaluateAgain(device player.Addr, epoch uint32) {
 	if a == nil || len(t.contributor.contributions) == 0 {
 		return
 	}
-	time, ok := t.poses.TimeOf(a.Steady() - t.robot.Lead(device))
-	if ok && t.contributor.takeAgain(a, view.Moment{Epoch: epoch, Time: time}) {
+	at, ok := t.momentOf(a, epoch)
+	if ok && t.contributor.takeAgain(a, at) {
 		t.reportValues(epoch)
 	}
 }
@@ -177,7 +182,6 @@ func (t *ticker) arrival(at view.Moment, now, before *view.Nearest, patterns []s
 func (t *ticker) enterTick() {
 	t.eval.ahead = t.eval.robot
 	if t.frames.Delay != nil {
-		t.eval.delay = t.frames.Delay
 		t.eval.robot = t.frames.Delay.Robot()
 	}
 }
@@ -185,22 +189,6 @@ func (t *ticker) enterTick() {
 func (t *ticker) leaveTick() {
 	t.eval.robot = t.eval.ahead
 	t.eval.ahead = nil
-	t.eval.delay = nil
-}
-
-// replay takes the delayed readings up to a moment into the histories of ticks.
-func (t *ticker) replay(to view.Moment) {
-	hasWindows := slices.ContainsFunc(t.eval.histories, func(h *history) bool { return h.entry.sub.OnTicks() })
-	if !hasWindows && t.frames.Kinds == view.KindPosition.Set() {
-		t.frames.Delay.Advance(to, nil)
-		return
-	}
-	t.frames.Delay.Advance(to, func(a *view.Arrival) {
-		t.eval.delayedStamps.TakeDelayed(a, t.robot.Inputs(), float64(to.Time)/1e6)
-		if hasWindows {
-			t.eval.sample(t.load, a)
-		}
-	})
 }
 
 // endConnection withdraws the robot from its stage.

@@ -13,11 +13,11 @@ import (
 // due returns those of some kinds whose reading of the tested step is still to come, and will test a
 // subscription. The caller must wait for them.
 func (v *evaluator) due(sub *Subscription, kinds view.Kinds) view.Kinds {
-	if v.isStepOver {
+	if v.isStepOver || v.ahead != nil { // ticks see only whole steps
 		return 0
 	}
 	due := v.predicted(sub, kinds)
-	if due != 0 && v.ahead == nil {
+	if due != 0 {
 		v.inputs.Stamps.Await(v.testedDevice(), due, kinds)
 	}
 	return due
@@ -25,10 +25,10 @@ func (v *evaluator) due(sub *Subscription, kinds view.Kinds) view.Kinds {
 
 // predicted is due, whether or not the step is over.
 func (v *evaluator) predicted(sub *Subscription, kinds view.Kinds) (due view.Kinds) {
-	if sub.mayRepeatTests() && v.ahead == nil {
+	if sub.mayRepeatTests() {
 		return v.dueOfAnyDevice(kinds)
 	}
-	// Limits, ticks and fleet functions repeat no test, so they wait only for a reading that makes the same one.
+	// Limits repeat no test, so they wait only for a reading that makes the same one.
 	others := kinds &^ v.tested.Kind.Set() &^ view.KindTopic.Set()
 	if others == 0 || v.tested.Kind == view.KindTopic {
 		return 0
@@ -45,9 +45,6 @@ func (v *evaluator) predicted(sub *Subscription, kinds view.Kinds) (due view.Kin
 	for i := range log.Devices {
 		d := &log.Devices[i]
 		if !others.Has(d.Kind.Set()) || !d.IsDueWith(tested) || !sub.wantsOfKind(d.Kind, d.Interface, d.Input.Name) {
-			continue
-		}
-		if v.delay != nil && !d.IsDelayedWith(tested, v.delay) { // the robot is ahead of its ticks, so it never came
 			continue
 		}
 		due |= d.Kind.Set()

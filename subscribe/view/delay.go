@@ -12,7 +12,8 @@ import (
 // robot as it was although newer readings have arrived. The zero value is empty.
 type Delay struct {
 	queues []*delayQueue
-	count  uint64 // of queued readings, to keep the order of simultaneous ones
+	count  uint64        // of queued readings, to keep the order of simultaneous ones
+	step   []*delayQueue // of the readings that were replayed last
 	robot  Robot
 }
 
@@ -123,20 +124,6 @@ func (d *Delay) Push(r *Robot, a *Arrival, at Moment, limit int) (oldest Moment,
 	return q.waiting[0].at, len(q.waiting) > limit
 }
 
-// Holds reports whether a reading of a device waits that will be replayed with a stamp, within some seconds.
-func (d *Delay) Holds(isDevice func(player.Addr) bool, stamp, tolerance float64) bool {
-	for _, q := range d.queues {
-		if !isDevice(q.dev.Addr) {
-			continue
-		}
-		i := slices.IndexFunc(q.waiting, func(w delayed) bool { return w.at.seconds() > stamp-tolerance })
-		if i >= 0 && q.waiting[i].at.seconds() < stamp+tolerance {
-			return true
-		}
-	}
-	return false
-}
-
 // pop makes the oldest waiting reading the latest.
 func (q *delayQueue) pop() {
 	const short = 8
@@ -175,9 +162,26 @@ func (d *Delay) Through(r *Robot, kinds Kinds, epoch uint32) int64 {
 	return through
 }
 
-// Advance replays the readings up to a moment, and passes each to sample unless that
+// Step is the readings of different devices that share a moment. It is valid only during the call that hands it over.
+type Step struct{ delay *Delay }
+
+// Len returns the number of readings.
+func (s Step) Len() int { return len(s.delay.step) }
+
+// Arrival returns a reading beside all others of the step. It is valid until the next call.
+func (s Step) Arrival(i int) *Arrival { return s.delay.robot.arrive(&s.delay.step[i].device) }
+
+// KindsAfter returns the kinds of the readings that arrived after one.
+func (s Step) KindsAfter(i int) (kinds Kinds) {
+	for _, q := range s.delay.step[i+1:] {
+		kinds |= q.kind.Set()
+	}
+	return kinds
+}
+
+// Advance replays the readings up to a moment, and passes each whole step to sample unless that
 // is nil. Readings of earlier epochs are discarded.
-func (d *Delay) Advance(to Moment, sample func(*Arrival)) {
+func (d *Delay) Advance(to Moment, sample func(Step)) {
 	for _, q := range d.queues {
 		for len(q.waiting) > 0 && q.waiting[0].at.Epoch < to.Epoch {
 			q.pop()
@@ -186,21 +190,30 @@ func (d *Delay) Advance(to Moment, sample func(*Arrival)) {
 			q.latest, q.previous = nil, nil
 		}
 	}
-	for {
-		var first *delayQueue
-		best := delayed{at: to, number: math.MaxUint64}
-		for _, q := range d.queues {
-			if len(q.waiting) > 0 && cmp.Or(q.waiting[0].at.Compare(best.at), cmp.Compare(q.waiting[0].number, best.number)) < 0 {
-				first, best = q, q.waiting[0]
-			}
+	for next := d.oldest(to); next != nil; {
+		at := next.waiting[0].at
+		d.step = d.step[:0]
+		for next != nil && next.waiting[0].at == at && !slices.Contains(d.step, next) {
+			next.pop()
+			d.step = append(d.step, next)
+			next = d.oldest(to)
 		}
-		if first == nil {
-			return
-		}
-		if first.pop(); sample != nil {
-			sample(d.robot.arrive(&first.device))
+		if sample != nil {
+			sample(Step{d})
 		}
 	}
+}
+
+// oldest returns the queue with the oldest waiting reading up to a moment, or nil.
+func (d *Delay) oldest(to Moment) (first *delayQueue) {
+	best := delayed{at: to, number: math.MaxUint64}
+	for _, q := range d.queues {
+		if len(q.waiting) > 0 && cmp.Or(q.waiting[0].at.Compare(best.at), cmp.Compare(q.waiting[0].number, best.number)) < 0 {
+			first = q
+			best = q.waiting[0]
+		}
+	}
+	return first
 }
 
 // Tick adds the latest readings at a moment to a tick's arrival. Of each kind it

@@ -103,8 +103,3 @@ func (l *Log) appendReported(dst []player.Addr, s step) []player.Addr {
 	}
 	return dst
 }
-
-// IsDelayedWith reports whether a reading of the device waits for a tick, and has the latest stamp of another.
-func (d *Device) IsDelayedWith(other *Device, delay *view.Delay) bool {
-	return delay.Holds(d.Is, other.stamp, sameStamp)
-}
