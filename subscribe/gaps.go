@@ -211,7 +211,7 @@ func (h *history) addBiased(operator int, x float64, isTooHigh bool) {
 	h.add(operator, x, 0)
 }
 
-// Gap tells a condition whether an operator's window lacks samples, and returns the bounds of its value.
+// Gap tells a condition whether missing samples could change an operator's value, and returns its bounds.
 func (h *history) Gap(operator int, e *condition.Env, isSampling bool) (bounds temporal.Bounds, found bool) {
 	var room [4]deviceID
 	devices := h.devices(room[:0], operator, e)
@@ -226,12 +226,12 @@ func (h *history) Gap(operator int, e *condition.Env, isSampling bool) (bounds t
 	if h.waitsForWindows() {
 		bounds, found = s.withFilling(w, t, bounds, found)
 	}
-	if w.Function <= temporal.Moved && !isSampling && !s.Filled(w, t) { // an outer window samples it as NaN
+	if w.Function <= temporal.Moved && (found || !isSampling) && !s.Filled(w, t) { // an outer window samples it as NaN
 		withoutValue := temporal.Unbounded()
 		withoutValue.IsFilling = bounds.IsFilling
 		return withoutValue, true
 	}
-	return bounds, found
+	return bounds, found && !bounds.Fixes(s.Value(w, t))
 }
 
 // gapBounds is Gap without regard to filling, at a time in µs.
@@ -244,8 +244,8 @@ func (s *series) gapBounds(w *temporal.Window, t float64) (temporal.Bounds, bool
 	switch {
 	case !isBiased:
 		return temporal.BoundsOf(w), hasGap
-	case hasGap && biased != temporal.BoundsOf(w):
-		return temporal.Unbounded(), true
+	case hasGap:
+		return biased.Union(temporal.BoundsOf(w)), true
 	}
 	return biased, true
 }

@@ -8,6 +8,23 @@ import (
 	"callboard/subscribe/protocol"
 )
 
+func TestSessionMatchesWhileADecidedWindowFills(t *testing.T) {
+	for _, text := range []string{
+		"position.x > (once(position.y > 0, 20) ? 3 : 5)",
+		"position.x > 5 - count_over(position.y > 0, 20)",
+		"let strayed = once(position.y > 0, 20); historically(strayed && position.x > 5, 0.2)",
+	} {
+		r := watching(t, protocol.Subscription{Condition: text, Trigger: protocol.TriggerRising})
+		r.atXY(1, 0, 1)
+		for step := range 5 {
+			r.atXY(1.1+float64(step)/10, 8, 0)
+		}
+		if got := r.take(); len(got) != 1 {
+			t.Errorf("%s: got %q, want one match", text, got)
+		}
+	}
+}
+
 func TestAStandbyKnowsOfEarlierGaps(t *testing.T) {
 	for _, text := range []string{"max_over(laser.min, 3) < 9 && time > 4", "elapsed(laser.min < 1) > 3"} {
 		r := watching(t, protocol.Subscription{Condition: text})

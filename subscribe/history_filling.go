@@ -51,21 +51,11 @@ func (s *series) fillingBounds(w *temporal.Window, t float64) (temporal.Bounds, 
 	case s.pause == awaitsArgument, s.isRefilling && t < s.refilledAt:
 		return temporal.BoundsOf(w), true
 	case w.Function == temporal.Age && s.IsUnread():
-		bounds := s.boundsFromStart(s.Value(w, t), t)
-		bounds.IsUsable = true
-		return bounds, true
+		return temporal.Bounds{Low: s.Value(w, t), High: math.Inf(1), IsUsable: true}, true
 	case w.Function == temporal.Elapsed && s.Started() && math.IsNaN(s.Value(w, t)):
-		return s.boundsFromStart(s.Span(t), t), true
+		return temporal.Bounds{Low: s.Span(t), High: math.Inf(1)}, true
 	}
 	return temporal.FillingBounds(w), s.IsFilling(w, t)
-}
-
-// boundsFromStart returns the bounds of a time since something that has not happened in some seconds of history.
-func (s *series) boundsFromStart(seconds, t float64) temporal.Bounds {
-	if lapsed, hasLapsed := s.lapse.At(t); hasLapsed {
-		seconds = min(seconds, lapsed.Extreme)
-	}
-	return temporal.Bounds{Neutral: math.Inf(1), Extreme: seconds, IsTight: true}
 }
 
 // withFilling adds to the result of gapBounds what a window lacks because it is filling.
@@ -77,11 +67,6 @@ func (s *series) withFilling(w *temporal.Window, t float64, gap temporal.Bounds,
 	case !hasGap:
 		filling.IsFilling = true
 		return filling, true
-	case filling.IsTight && gap.IsTight: // it has the lapse
-		filling.IsUsable = false
-		return filling, true
-	case filling == gap:
-		return gap, true
 	}
-	return temporal.Unbounded(), true
+	return gap.Union(filling), true
 }

@@ -87,7 +87,7 @@ func (c *Compiler) Evaluator(a Argument) (*Evaluator, *Error) {
 	if v.Condition, problem = c.compile(condition, true); problem != nil || v.number != nil {
 		return v, problem
 	}
-	ast.Walk(&k.tree.Node, resolver{k})
+	k.resolve(&k.tree.Node)
 	b := k.newBuilder()
 	if a.Type == TextArgument {
 		v.text = b.text(k.tree.Node)

@@ -63,6 +63,8 @@ func (n *Need) Uncovered() Lack {
 // findNeeds returns the needs of a tree that is checked, but not resolved yet.
 func (c *checker) findNeeds(root node) (all []Need) {
 	sampled := map[node]bool{}
+	present := map[node]bool{} // a local can be both
+	c.markPresent(root, present)
 	anyType := map[node]bool{} // custom fields that are compared with each other
 	nanTest := map[node]bool{} // the operands of x != x
 	counted := map[node]bool{} // the argument of len
@@ -101,13 +103,30 @@ func (c *checker) findNeeds(root node) (all []Need) {
 			if counted[n] && one.IsScan() { // invalid beams count too
 				one, _ = view.FieldNeed(one.Kind, "count")
 			}
-			need := Need{one, prev, sampled[n], c.custom.optional[n]}
-			if !slices.Contains(all, need) && (!nanTest[n] || one.IsScan()) {
-				all = append(all, need)
+			if nanTest[n] && !one.IsScan() {
+				continue
+			}
+			for _, isSampled := range []bool{sampled[n], sampled[n] && !present[n]} {
+				if need := (Need{one, prev, isSampled, c.custom.optional[n]}); !slices.Contains(all, need) {
+					all = append(all, need)
+				}
 			}
 		}
 	})
 	return all
+}
+
+// markPresent marks the nodes that an expression reads outside its temporal calls.
+func (c *checker) markPresent(n node, present map[node]bool) {
+	n = c.unwrap(n)
+	k, isCall := n.(*ast.CallNode)
+	if n == nil || present[n] || isCall && callAt(c.calls, k.Callee.Location().From) >= 0 {
+		return
+	}
+	present[n] = true
+	for _, child := range childSlots(n) {
+		c.markPresent(*child, present)
+	}
 }
 
 // needsOf returns what one node reads, and whether that is of the previous reading.

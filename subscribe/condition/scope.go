@@ -36,6 +36,33 @@ func (c *checker) bind(id node, value *node) {
 // localPrefix begins the name of a local in a resolved tree.
 const localPrefix = "let "
 
+// resolve applies the resolver to a checked tree.
+func (c *checker) resolve(tree *node) {
+	ast.Walk(tree, resolver{c})
+	if len(c.calls) > 0 {
+		ast.Walk(tree, localPruner{})
+	}
+}
+
+// localPruner drops the locals that a resolved tree does not use. Otherwise a part that only the
+// argument of a window uses would be read outside the window too.
+type localPruner struct{}
+
+// Visit implements ast.Visitor.
+func (localPruner) Visit(at *node) {
+	if let, ok := (*at).(*ast.VariableDeclaratorNode); ok && !usesLocal(let.Expr, let.Name) {
+		*at = let.Expr
+	}
+}
+
+// usesLocal reports whether a resolved tree has the name of a local.
+func usesLocal(tree node, name string) bool {
+	return ast.Find(tree, func(n node) bool {
+		id, ok := n.(*ast.IdentifierNode)
+		return ok && id.Value == name
+	}) != nil
+}
+
 // resolver rewrites a checked tree so that later stages need not track scopes.
 // Locals get names that cannot collide with the schema's, and named constants
 // become literals.

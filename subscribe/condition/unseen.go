@@ -66,10 +66,7 @@ func (p *Program) dependsOnUnseen(m *Machine, e *Env, holds bool) bool {
 	if !p.overlooksUnseen(e) {
 		return false
 	}
-	x := 0.0
-	if holds {
-		x = 1
-	}
+	x := numberOfTruth(holds)
 	ifClear, err := p.sampleAssuming(m, e, view.NoReturns)
 	if err != nil || ifClear == x {
 		return true
@@ -118,11 +115,12 @@ func (o *Operator) blockedSample(m *Machine, e *Env, fallback float64) float64 {
 }
 
 // sampleAssuming evaluates the program with assumed ranges in each scan that has an unseen sector.
-// AllBlocked applies to every scan.
+// AllBlocked applies to every scan. A term is NaN if missing samples could change it with BlockedBeams.
 func (p *Program) sampleAssuming(m *Machine, e *Env, a view.Assumption) (float64, error) {
 	now := e.State
 	prev := e.Prev
 	stamp := e.stamp
+	hasRanges := a == view.BlockedBeams && p.hasGap(e) && p.past.rangeSteps != nil
 	needs := p.Needs()
 	for i := range needs {
 		if e.isUnseen(&needs[i]) || a == view.AllBlocked && needs[i].isForBeams() {
@@ -132,6 +130,9 @@ func (p *Program) sampleAssuming(m *Machine, e *Env, a view.Assumption) (float64
 	e.stamp = 0 // no value of the actual readings is reused
 	e.TrustsBeams = true
 	x, err := p.sample(m, e)
+	if hasRanges && p.resultOverRanges(e) != truthOf(x != 0) {
+		x = math.NaN()
+	}
 	e.TrustsBeams = false
 	e.stamp = stamp
 	e.State = now

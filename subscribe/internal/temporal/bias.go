@@ -2,15 +2,10 @@ package temporal
 
 import "math"
 
-// Bounds says what the samples of an incomplete window tell about its value.
+// Bounds says how far missing samples could move the value of a window. The true value lies in the
+// smallest range that has Low, High and the present value.
 type Bounds struct {
-	// Extreme is the value that the missing samples could give at most. The true one lies between it and the present one.
-	Extreme float64
-	// Neutral is the value without any samples. It is NaN if the samples tell nothing.
-	Neutral float64
-	// IsTight says that the true value lies between Neutral and Extreme, or the present one. A comparison
-	// that agrees on all three is decided.
-	IsTight bool
+	Low, High float64
 	// IsFilling says that the samples are missing only because history is young.
 	IsFilling bool
 	// IsUsable says that the present value counts where a number is needed, because no sample may ever make it exact.
@@ -18,23 +13,34 @@ type Bounds struct {
 }
 
 // Unbounded is the Bounds of a window whose samples tell nothing.
-func Unbounded() Bounds { return Bounds{Neutral: math.NaN(), Extreme: math.NaN()} }
+func Unbounded() Bounds { return Bounds{Low: math.Inf(-1), High: math.Inf(1)} }
 
-func tooHigh() Bounds { return Bounds{Neutral: math.Inf(1), Extreme: math.Inf(-1)} }
-func tooLow() Bounds  { return Bounds{Neutral: math.Inf(-1), Extreme: math.Inf(1)} }
+func towards(limit float64) Bounds { return Bounds{Low: limit, High: limit} }
+
+// Union returns the bounds of a window that lacks samples for two reasons.
+func (b Bounds) Union(other Bounds) Bounds {
+	return Bounds{Low: min(b.Low, other.Low), High: max(b.High, other.High)}
+}
+
+// Fixes reports whether a present value is the only possible one.
+func (b Bounds) Fixes(value float64) bool { return b.Low == value && b.High == value }
 
 // BoundsOf returns those of a window that lacks samples.
 func BoundsOf(w *Window) Bounds {
 	const manySamples = 1 << 30
 	switch w.Function {
 	case Min:
-		return tooHigh()
+		return towards(math.Inf(-1))
 	case Max:
-		return tooLow()
-	case Count, Once:
-		return Bounds{Neutral: 0, Extreme: manySamples}
+		return towards(math.Inf(1))
+	case Count:
+		return towards(manySamples)
+	case Once:
+		return towards(1)
 	case Historically:
-		return Bounds{Neutral: 1, Extreme: 0}
+		return towards(0)
+	case Since:
+		return Bounds{Low: 0, High: 1}
 	}
 	return Unbounded()
 }
@@ -45,7 +51,7 @@ func FillingBounds(w *Window) Bounds {
 	case w.Function <= Moved: // they have no value yet
 		return Unbounded()
 	case w.Function == Since: // earlier samples can only make it true
-		return BoundsOf(&Window{Function: Once})
+		return towards(1)
 	}
 	return BoundsOf(w)
 }
@@ -62,12 +68,12 @@ func NewBias() *Bias { return &Bias{last: math.Inf(-1), until: math.Inf(-1)} }
 
 // Take notes such a sample at time t, before the series gets it. A run of up to a timeout is tolerated.
 func (b *Bias) Take(s *Series, w *Window, t, timeout float64, isTooHigh bool) {
-	bounds := tooLow()
+	bounds := towards(math.Inf(1))
 	if isTooHigh {
-		bounds = tooHigh()
+		bounds = towards(math.Inf(-1))
 	}
-	if earlier, isBiased := b.At(s, t); isBiased && earlier != bounds {
-		bounds = Unbounded()
+	if earlier, isBiased := b.At(s, t); isBiased {
+		bounds = bounds.Union(earlier)
 	}
 	b.bounds = bounds
 	if b.last != s.last {

@@ -73,7 +73,7 @@ func (l *Lapse) Take(from, to float64) {
 // At returns the bounds of Elapsed or Age at time t. It reports false if the value counts as exact.
 func (l *Lapse) At(t float64) (Bounds, bool) {
 	sinceGap := max(0, t-l.end) / 1e6
-	return Bounds{Neutral: sinceGap, Extreme: sinceGap, IsTight: true}, l.isOpen && t < l.until
+	return towards(sinceGap), l.isOpen && t < l.until
 }
 
 // Until returns the time up to which the value is inexact, or -Inf.

@@ -62,6 +62,7 @@ const (
 	ages
 	proximate
 	fleet
+	formulas // branches, arithmetic and mathematical functions
 
 	everything = windows | nested | counting | unbounded | ages | proximate | fleet
 )
@@ -79,6 +80,17 @@ var truthFields = map[string][]string{
 	"position": {"position.stall", `inside("zone")`},
 	"bumper":   {"bumper.any"},
 }
+
+var (
+	truthFormulas      = []string{"(%s == %s)", "(%s != %s)", "(%s ? %s : false)"}
+	comparisonFormulas = []string{"(%s <= %s + 0.00037)", "(%s + 0.00037 >= %s)", "(round(%s) == round(%s))", "any([%s, %s], # > 1.10037)"}
+	unaryFormulas      = []string{
+		"(2 - %s)", "(-%s)", "(%s ** 2)", "abs(%s - 1)", "floor(%s)", "ceil(%s)", "float(%s)", "deg(%s)", "sqrt(%s)", "exp(%s)", "log(%s)", "sin(%s)", "cos(%s)",
+	}
+	binaryFormulas = []string{
+		"(%s - %s)", "(%s * %s)", "(%s / %s)", "min(%s, %s)", "max(%s, %s)", "hypot(%s, %s)", "atan2(%s, %s)", "angle_diff(%s, %s)", "mean([%s, %s])",
+	}
+)
 
 // generator makes random conditions.
 type generator struct {
@@ -168,6 +180,11 @@ func (g generator) condition(depth int) expression {
 	return g.choose(compare, compare, compare, logic, logic, logic, past, past, past,
 		choice{0, func() expression { return node("!(%s)", part()) }},
 		choice{windows, func() expression { return node("since(%s, %s"+g.bounds()+")", sampled(), sampled()) }},
+		choice{formulas, func() expression { return node(oneOf(g.random, truthFormulas...), part(), part()) }},
+		choice{formulas, func() expression {
+			return node(oneOf(g.random, comparisonFormulas...), g.number(depth-1), g.number(depth-1))
+		}},
+		choice{formulas, func() expression { return node("(%s > (%s ? 0.60037 : 1.10037))", g.number(depth-1), part()) }},
 		choice{fleet, func() expression { return node("other("+g.robot()+", %s)", g.inFleet().condition(depth-1)) }},
 	)
 }
@@ -192,6 +209,13 @@ func (g generator) number(depth int) expression {
 		choice{windows | counting, func() expression { return sampled("avg_over") }},
 		choice{windows | counting, func() expression { return node("count_over(%s, "+g.span()+")", g.inWindow().condition(depth-1)) }},
 		choice{windows | unbounded, func() expression { return node("elapsed(%s)", g.inWindow().condition(depth-1)) }},
+		choice{formulas, func() expression { return node(oneOf(g.random, unaryFormulas...), g.number(depth)) }},
+		choice{formulas, func() expression {
+			return node(oneOf(g.random, binaryFormulas...), g.number(depth-1), g.number(depth-1))
+		}},
+		choice{formulas, func() expression {
+			return node("(%s ? %s : %s)", g.condition(depth-1), g.number(depth-1), g.number(depth-1))
+		}},
 		choice{fleet, func() expression { return node("fleet_count(%s)", g.inFleet().condition(depth-1)) }},
 		choice{fleet, func() expression {
 			return node(oneOf(g.random, "fleet_sum", "fleet_avg", "fleet_min", "fleet_max")+"(%s)", g.inFleet().number(depth-1))
