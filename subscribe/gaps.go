@@ -112,7 +112,7 @@ func (h *history) noteGap(operator int, s *series, t, x, y float64) {
 	case !s.Started() || t-since <= temporal.Micros(input.MinTimeout):
 	case hasRun:
 		h.followSilence(operator, s, since, t)
-	case h.waitsForWindows():
+	case !h.servesLimit():
 		h.followFirstSilence(operator, s, since, t)
 	}
 	beginsLate := s.lacksLatest && !hasRun
@@ -223,7 +223,7 @@ func (h *history) Gap(operator int, e *condition.Env, isSampling bool) (bounds t
 		s.lacksLatest = h.isRecovering && w.Function != temporal.Age
 	}
 	bounds, found = s.gapBounds(w, t)
-	if h.waitsForWindows() {
+	if h.waitsForWindows() || isSampling && !h.servesLimit() { // a selection's windows take the samples that a condition's would
 		bounds, found = s.withFilling(w, t, bounds, found)
 	}
 	if w.Function <= temporal.Moved && (found || !isSampling) && !s.Filled(w, t) { // an outer window samples it as NaN
