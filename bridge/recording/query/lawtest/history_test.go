@@ -24,13 +24,7 @@ func (e expression) hasEndless() bool {
 
 var endlessForm = regexp.MustCompile(`^(once|historically|since)\(.*%s\)$`)
 
-// foldsTime reports whether elapsed or age is in a term that only a value between their bounds would change.
-func (e expression) foldsTime() bool {
-	isFolded := e.form == "abs(%s - 1.5)" && e.mentions("elapsed", "age(")
-	return isFolded || slices.ContainsFunc(e.parts, expression.foldsTime)
-}
-
-func isLawful(e expression) bool { return e.hasWindow() && !e.hasEndless() && !e.foldsTime() }
+func isLawful(e expression) bool { return e.hasWindow() && !e.hasEndless() }
 
 // expectNoOpposite asks a condition with a random trigger, and as a rule that limits nothing. The
 // second question and trace must not give the opposite of the whole trace's answer from some time on.
