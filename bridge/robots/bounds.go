@@ -2,9 +2,11 @@ package robots
 
 import (
 	"math"
+	"slices"
 	"sync"
 
 	"callboard/player"
+	"callboard/subscribe/condition"
 )
 
 // Bound is what is certain of a value of a robot's readings: it lies between
@@ -55,4 +57,21 @@ func (b *bounds) of(devices []*player.Device) []Bound {
 		}
 	}
 	return out
+}
+
+// canMeet reports whether the robot's name, world and devices leave room for all requirements of a condition.
+func (r *robot) canMeet(requirements []condition.Requirement) bool {
+	known := r.bounds.of(piloted{r}.Devices())
+	world := r.session.worldName()
+	return !slices.ContainsFunc(requirements, func(q condition.Requirement) bool {
+		switch {
+		case q.Texts == nil:
+			return slices.ContainsFunc(known, func(b Bound) bool { return b.Name == q.Name && (q.Lo > b.Hi || q.Hi < b.Lo) })
+		case q.Name == "robot":
+			return !slices.Contains(q.Texts, r.name)
+		case q.Name == "world":
+			return world != "" && !slices.Contains(q.Texts, world)
+		}
+		return false
+	})
 }

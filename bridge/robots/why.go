@@ -236,7 +236,9 @@ func (e *explanation) condition(q why.Question) (why.Answer, error) {
 	}
 	var terms subscribe.Explanation
 	e.betweenReadings(func(isOverdue func() bool) { terms = e.robot.matching.Explain(x, isOverdue) })
-	return explain.Condition(e.robot.name, terms), nil
+	answer := explain.Condition(e.robot.name, terms)
+	answer.Impossible = !e.robot.canMeet(sub.Requires())
+	return answer, nil
 }
 
 // betweenReadings calls work while the robot's readings wait.

@@ -27,6 +27,8 @@ type Answer struct {
 	Terms   []Term   `json:"terms"`
 
 	Value *bool `json:"value,omitempty"` // of a condition or rule; nil: it is unknown
+	// Impossible says that the robot's name, its world or the ranges of its devices keep a condition from becoming true.
+	Impossible bool `json:"impossible,omitempty"`
 
 	Warnings []string `json:"warnings,omitempty"` // likely mistakes in that condition or rule
 

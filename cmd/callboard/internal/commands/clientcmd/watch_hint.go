@@ -32,19 +32,21 @@ func (w *watcher) hint(ctx context.Context, client *callboard.Client) {
 		return
 	}
 	answer, ok := w.explain(ctx, robots)
-	if ok && isFalseWithAllInputs(answer) {
-		w.note("the condition cannot become true, given the robots' names and the ranges of their devices; for %s:", safetext.Line(answer.Robot))
+	switch {
+	case ok && answer.Impossible:
+		w.note("the condition cannot become true for %s, given its name and the ranges of its devices:", safetext.Line(answer.Robot))
 		_ = cmdclient.PrintTerms(w.env.Stderr, answer) // as for any note
-		return
-	}
-	for _, line := range robotHints(robots, w.subscription.Condition) {
-		w.note("%s", line)
+	case ok && hasAllInputs(answer): // the robot has appeared since the count
+	default:
+		for _, line := range robotHints(robots, w.subscription.Condition) {
+			w.note("%s", line)
+		}
 	}
 }
 
-func isFalseWithAllInputs(a why.Answer) bool {
+func hasAllInputs(a why.Answer) bool {
 	isUnknown := func(t why.Term) bool { return t.Value == nil }
-	return a.Value != nil && !*a.Value && !slices.ContainsFunc(a.Terms, isUnknown)
+	return a.Value != nil && !slices.ContainsFunc(a.Terms, isUnknown)
 }
 
 // robotHints says what robots have, those alike together, and by which names

@@ -2,10 +2,15 @@ package clientcmd
 
 import (
 	"fmt"
+	"strings"
 	"testing"
+	"time"
 
 	"callboard/bridge/node"
 	"callboard/bridge/robots"
+	callboard "callboard/clients/go"
+	"callboard/cmd/callboard/internal/commands/cmdutil"
+	"callboard/internal/testing/rig"
 
 	"github.com/google/go-cmp/cmp"
 )
@@ -32,4 +37,31 @@ func TestRobotHints(t *testing.T) {
 			t.Errorf("%s: %s", condition, diff)
 		}
 	}
+}
+
+// The hint follows a count of 0 robots, and the robot's first readings can arrive between the two.
+func TestHintAfterARobotHasAppeared(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
+		r := rig.Of(t)
+		broker := r.Broker("b", r.Player(&rig.Robot{Lasers: 1}).Table("r0"))
+		broker.AwaitRobots(1)
+		time.Sleep(time.Second)
+		for condition, want := range map[string]string{
+			"laser.min < 1":                  "",
+			`laser.min < 1 && robot == "r7"`: "the condition cannot become true for r0",
+			"laser.min < 1 && index > 3":     "the condition cannot become true for r0",
+			"bumper.any":                     "r0 has ",
+		} {
+			var notes strings.Builder
+			w := &watcher{
+				env:          &cmdutil.Env{Stderr: &notes},
+				subscription: callboard.Subscription{Condition: condition},
+				config:       callboard.Config{Brokers: []string{broker.WebSocketURL()}, Dial: r.DialContext},
+			}
+			w.hint(t.Context(), r.Client(broker))
+			if got := notes.String(); !strings.Contains(got, want) || want == "" && got != "" {
+				t.Errorf("%s: got %q, want %q", condition, got, want)
+			}
+		}
+	})
 }
