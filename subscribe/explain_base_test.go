@@ -28,13 +28,17 @@ func TestAFrozenSimulatorHasNoBaseReading(t *testing.T) {
 }
 
 func TestOnlyAParkedBaseOutlastsItsSilenceInAnExplanation(t *testing.T) {
-	for speed, wantsValue := range map[float64]bool{0: true, 0.3: false} {
+	for readingsAtRest, wantsValue := range map[int]bool{0: false, 1: true, 3: true, 4: false, 40: false} {
 		now := 100.0
 		m := newMatcher(t)
 		s := m.NewSession(SessionConfig{Robot: "r0", Live: true, Arrival: func() float64 { return now }, Emit: func(*Matched) {}})
 		s.Up([]*player.Device{position0})
-		for range 40 {
+		for step := range 40 {
 			now += 0.1
+			speed := 0.3
+			if step >= 40-readingsAtRest {
+				speed = 0
+			}
 			s.Arrive(player.Reading{Device: position0, Subtype: 1, Time: now, Payload: &iface.Position2DData{Vel: iface.Pose2D{Px: speed}}})
 		}
 		s.Review(now + 2)
@@ -43,7 +47,7 @@ func TestOnlyAParkedBaseOutlastsItsSilenceInAnExplanation(t *testing.T) {
 			t.Fatal(problem)
 		}
 		if got := s.Explain(explainer, func() bool { return false }); (got.Value != nil) != wantsValue {
-			t.Errorf("after a speed of %v, the terms are %+v", speed, got.Terms)
+			t.Errorf("after %d readings at rest, the terms are %+v", readingsAtRest, got.Terms)
 		}
 	}
 }

@@ -12,7 +12,7 @@ import (
 	"callboard/subscribe/proximity"
 )
 
-// Robot b stands at rest and reports for 1 s. What it does then decides when robot a misses it.
+// Robot b drives for 1 s, and reports that it has stopped. What it does then decides when robot a misses it.
 func TestNeighbourAtRest(t *testing.T) {
 	const never = math.MaxFloat64
 	commandAt := func(when float64, commands ...bool) func(*tickWorld, float64) {
@@ -35,8 +35,13 @@ func TestNeighbourAtRest(t *testing.T) {
 		"commanded and stopped": {false, commandAt(3, true, false), 4},
 		"published":             {true, commandAt(never), 1.1}, // it is not parked, so its next pose is due
 		"frozen":                {false, func(w *tickWorld, _ float64) { w.send(1, 0, 1, 5) }, 2},
-		"lagging":               {false, func(w *tickWorld, now float64) { w.send(1, 0, (1+now)/2, 5) }, 3.2},
+		"lagging":               {false, func(w *tickWorld, now float64) { w.send(1, 0, (1+now)/2, 5+now/10) }, 3.2},
 		"NaN":                   {false, func(w *tickWorld, now float64) { w.send(1, 0, now, math.NaN()) }, 1.1},
+		"streams at rest": {false, func(w *tickWorld, now float64) {
+			if now <= 2 {
+				w.send(1, 0, now, 5)
+			}
+		}, 2.1},
 		"commanded and reporting": {false, func(w *tickWorld, now float64) {
 			w.sessions[1].Commanded(true)
 			w.send(1, 0, now, 5)
@@ -52,7 +57,11 @@ func TestNeighbourAtRest(t *testing.T) {
 				w.now = time.Duration(step) * 100 * time.Millisecond
 				w.send(0, 0, now, 0)
 				if now <= 1 {
-					w.sessions[1].Arrive(player.Reading{Device: base, Subtype: 1, Time: now, Payload: odometry(5, 0, 0)})
+					pose := odometry(4+now, 0, 0)
+					if now < 1 {
+						pose.Vel.Px = 1
+					}
+					w.sessions[1].Arrive(player.Reading{Device: base, Subtype: 1, Time: now, Payload: pose})
 				} else {
 					c.then(w, now)
 				}

@@ -63,6 +63,8 @@ type Input struct {
 	Switch bool
 	// Ranges says that it is a scanner or sonar, which is a stream by default.
 	Ranges bool
+	// StreamsAtRest says that it is a base which has kept reporting while it stood.
+	StreamsAtRest bool
 	// Declared takes precedence over all that its readings suggest. It may change at any time.
 	Declared player.Declaration
 

@@ -81,3 +81,6 @@ func length(x, y, z float64) float64 { return math.Hypot(math.Hypot(x, y), z) }
 
 // Distance returns the distance to a point of the plane, in m.
 func (p *Position) Distance(x, y float64) float64 { return math.Hypot(p.X-x, p.Y-y) }
+
+// Moves reports whether the base reports any velocity in the plane.
+func (p *Position) Moves() bool { return p.VX != 0 || p.VY != 0 || p.VYaw != 0 }

@@ -203,7 +203,7 @@ func TestOtherTopicLeavesABaseParked(t *testing.T) {
 		time := float64(step) / 10
 		send(rate, time)
 		if step <= 20 || step == 70 {
-			r.at(time, 0)
+			r.at(time, min(time, 2)/100) // it reports only changes
 		}
 	}
 	r.expect(t, "7 a")

@@ -28,6 +28,7 @@ type Inputs struct {
 	outages  lasting[string, input.Fault] // by input
 	fields   map[string]bool              // of custom readings
 	jumps    jumpDetector
+	standing standingDetector
 	validity validities
 }
 
@@ -37,6 +38,7 @@ func (h *Inputs) Take(a *view.Arrival) {
 	h.Stamps.Take(a, h.Robot.Inputs())
 	if a.IsBase() {
 		h.jumps.take(a)
+		h.standing.take(a, h.Robot.BaseInput())
 	}
 	if h.IsSupplied {
 		h.validity.take(a)

@@ -27,12 +27,10 @@ func (p *Parking) Command(motion bool) {
 // NoteMotion takes a new reading of the base.
 func (p *Parking) NoteMotion(position *view.Position) {
 	clearFlag(&p.sincePose)
-	if moves(position) {
+	if position.Moves() {
 		clearFlag(&p.toMove)
 	}
 }
-
-func moves(p *view.Position) bool { return p.VX != 0 || p.VY != 0 || p.VYaw != 0 }
 
 // IsParked reports whether the base's latest reading stays valid until the next one.
 func (p *Parking) IsParked(robot *view.Robot, latest *view.Position, isPublished bool) bool {
@@ -45,7 +43,10 @@ func (p *Parking) IsParked(robot *view.Robot, latest *view.Position, isPublished
 
 // MayRest reports whether a base may stop reporting after a reading.
 func MayRest(base *input.Input, reading *view.Position, isPublished bool) bool {
-	if moves(reading) {
+	if reading.Moves() {
+		return false
+	}
+	if base.StreamsAtRest && !base.Declared.Events {
 		return false
 	}
 	expectedAgain := base.Declared.IsStream() || isPublished && base.IsStream()

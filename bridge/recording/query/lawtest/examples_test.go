@@ -310,9 +310,10 @@ func TestScannerWithItsOwnClockIsCurrentAtTicks(t *testing.T) {
 
 func TestParkedBaseKeepsItsPosition(t *testing.T) {
 	scans := joined(steady("r0", laser, 1000, 9000, step, scan(5)), steady("r0", laser, 9000, 9200, step, scan(0.5)))
-	parked := joined(scans, steady("r0", base, 1000, 2000, step, standing))
+	parked := joined(scans, steady("r0", base, 1000, 1900, step, driving), steady("r0", base, 1900, 2000, step, standing))
 	q := question{condition: "laser.min < 1 && position.speed == 0"}
 	expectTimes(t, q, parked, 9000, 9100)
+	expectTimes(t, q, joined(scans, steady("r0", base, 1000, 2000, step, standing))) // it has streamed at rest
 	expectStates(t, q, parked, 2000, change{2000, isClear}, change{2400, isBlind})
 
 	lost := joined(scans, steady("r0", base, 1000, 2000, step, driving))

@@ -53,10 +53,23 @@ func TestLatePoseIsUnknownExceptToLimits(t *testing.T) {
 	}
 }
 
+func TestPoseOfABaseThatStreamsAtRestIsDue(t *testing.T) {
+	for _, condition := range []string{"nearest.distance > 2", `other("r1", position.x) > 2`} {
+		got := ask(t, question{condition: condition}, passingBy(step, 0).without(inHiccup)).times("r0")
+		if slices.ContainsFunc(got, missesItsTick) || !slices.Contains(got, hiccupEnd) {
+			t.Errorf("%s matches at %v", condition, got)
+		}
+	}
+}
+
 func TestPoseThatIsNotDueIsNotLate(t *testing.T) {
 	for name, readings := range map[string]trace{
-		"parked": passingBy(step, 0).without(inHiccup),
-		"slow":   passingBy(1000, 1),
+		"parked": passingBy(step, 1).without(inHiccup).changed(func(r *reading) {
+			if r.robot == "r1" && r.time == hiccupStart {
+				r.speed = 0
+			}
+		}),
+		"slow": passingBy(1000, 1),
 	} {
 		for _, condition := range []string{"nearest.distance > 2", `other("r1", position.x) > 2`} {
 			if got := ask(t, question{condition: condition}, readings).times("r0"); !slices.Contains(got, hiccupStart+3*step) {
