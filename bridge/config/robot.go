@@ -20,7 +20,7 @@ type Robot struct {
 	Start      *Start            `json:"start,omitempty"`       // from the world file; nil if that is not known
 	Topics     map[string]Timing `json:"topic,omitempty"`       // by relative or absolute name
 	Published  bool              `json:"published,omitempty"`   // a program publishes it; it is a member from the start
-	// ZeroedOdometry is "origin" or "continue". Default: the pose is then unknown, if a limit reads it.
+	// ZeroedOdometry is "origin" or "continue". Default: the pose is then unknown, if there is an Origin or a limit reads it.
 	ZeroedOdometry string `json:"zeroed_odometry,omitempty"`
 	Driving
 }
@@ -177,3 +177,7 @@ func (r Robot) correct(a player.Annotation) player.Annotation {
 	}
 	return a
 }
+
+// FollowsZeroing reports whether the settings say where the robot's odometry starts. A zeroing
+// elsewhere would then give it a wrong pose.
+func (r Robot) FollowsZeroing() bool { return len(r.Origin) > 0 || r.ZeroedOdometry != "" }

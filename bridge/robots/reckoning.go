@@ -46,10 +46,15 @@ func (k *reckoning) setRules(book *rulebook) {
 	k.reviewUse(book)
 }
 
+// needsTruePose reports whether a zeroing can make the robot's pose unknown.
+func (k *reckoning) needsTruePose(book *rulebook) bool {
+	return k.robot.session.server.Settings[k.robot.name].FollowsZeroing() || book.onPoses.Read(k.robot.name)
+}
+
 func (k *reckoning) reviewUse(book *rulebook) {
 	k.isCompared.Store(book.onPoses.Compare())
 	status := k.tracker.Status()
-	k.isInUse.Store(book.onPoses.Read(k.robot.name) || status.HasOffset || status.Doubt.IsUnknown())
+	k.isInUse.Store(k.needsTruePose(book) || status.HasOffset || status.Doubt.IsUnknown())
 	if !k.IsInUse() {
 		k.tracker.Clear()
 	}
@@ -110,7 +115,7 @@ func (k *reckoning) Take(sample odometry.Sample) odometry.Pose {
 	if event != odometry.None {
 		defer r.noteRecordChange()
 	}
-	if pose.IsUnknown && !r.session.owner.rulebook.Load().onPoses.Read(r.name) { // the doubt waits for its next rule
+	if pose.IsUnknown && !k.needsTruePose(r.session.owner.rulebook.Load()) { // the doubt waits for its next rule
 		return odometry.Pose{}
 	}
 	if event == odometry.None {
@@ -125,11 +130,11 @@ func (k *reckoning) Take(sample odometry.Sample) odometry.Pose {
 	switch {
 	case event == odometry.Restarted:
 		k.keepLimits(event)
-		log.Warn("odometry was zeroed, so the pose may be wrong; limits that rested on it are kept", "robot", r.name, "remedy", odometry.Remedy(r.name))
+		log.Warn("odometry was zeroed, so the pose may be wrong; any limits that rested on it are kept", "robot", r.name, "remedy", odometry.Remedy(r.name))
 	case event == odometry.Sighted:
 	case pose.IsUnknown:
 		k.keepLimits(odometry.Unknown)
-		log.Warn("the pose is unknown, so all limits that read it apply", "robot", r.name, "cause", k.explain(r.name))
+		log.Warn("the pose is unknown, so conditions that read it are blind, and such limits apply", "robot", r.name, "cause", k.explain(r.name))
 	case event == odometry.Carried:
 		log.Warn("odometry was zeroed; the pose continues from where the robot was last seen", "robot", r.name, "if_it_has_moved", odometry.Remedy(r.name))
 	case event == odometry.AtOrigin:

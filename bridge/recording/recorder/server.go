@@ -29,6 +29,8 @@ type Server struct {
 	Devices []string // patterns of those to record, as laser or ranger:*; none: all that have data
 	// Settings are those of its robots, by name; default: none.
 	Settings map[string]config.Robot
+	// IsSimulated reports whether it serves a simulator, if its drivers do not show that; default: no.
+	IsSimulated func() bool
 	// Simulation has the robots' true poses if the server itself does not; default: none.
 	Simulation *config.Simulation
 	// OpenTimeout is how long a device may take to open; default 60 s.
@@ -44,6 +46,7 @@ type source struct {
 	server    Server
 	world     string // of its robots
 	annotator *annotate.Annotator
+	reckoners map[string]*reckoner // by robot
 	redial    *redial.Server
 	devices   map[player.Addr]*player.Device // by interface and index
 	robots    []string                       // that are up
@@ -56,14 +59,14 @@ type source struct {
 }
 
 func newSource(r *Recorder, s Server) (*source, error) {
-	o := &source{recorder: r, server: s, redial: r.redials.Server(s.Address)}
+	o := &source{recorder: r, server: s, redial: r.redials.Server(s.Address), reckoners: newReckoners(s, r.log)}
 	connection := client.Config{
 		Address: s.Address, Dial: s.Dial, Handler: o, Logger: r.log.With("player", s.Address),
 		Open: func(a player.Addr) bool { return o.owner(a) != "" }, Twin: o.named, Group: o.owner, OpenTimeout: s.OpenTimeout,
 		Wait: o.redial.Wait, Locate: r.atlas.Locate,
 	}
 	var err error
-	o.annotator, err = annotate.New(annotate.Config{Client: connection, Robots: s.Settings, Simulation: o.simulationDevice, Budget: &r.polls})
+	o.annotator, err = annotate.New(annotate.Config{Client: connection, Robots: s.Settings, Simulation: o.simulationDevice, Budget: &r.polls, Reckoner: o.reckonerOf})
 	if err != nil {
 		return nil, fmt.Errorf("record: Player server %s: %w", s.Address, err)
 	}
@@ -219,6 +222,9 @@ func (o *source) Down(err error) {
 	}
 	for _, robot := range o.robots {
 		o.put(recording.Record{Kind: recording.Down, Robot: robot})
+	}
+	for _, k := range o.reckoners {
+		k.tracker.Disconnect(false, time.Now())
 	}
 	if !o.told {
 		o.recorder.log.Warn("the Player server does not answer; retrying", "player", o.server.Address, "err", err)

@@ -42,8 +42,15 @@ func recordBridges(ctx context.Context, env *cmdutil.Env, c *config.Config, r *r
 	}
 	for _, robot := range all.Players {
 		if robot.ROS != nil {
-			dial := sources[robot.ROS.Address].Dialer(robot.Robot)
-			r.Servers = append(r.Servers, recorder.Server{Address: robot.Address, Robot: robot.Robot, World: robot.World, Devices: devices, Settings: all.Settings(robot), Dial: dial})
+			source := sources[robot.ROS.Address]
+			isSimulated := func() bool {
+				_, simulated := source.Identities()
+				return simulated
+			}
+			r.Servers = append(r.Servers, recorder.Server{
+				Address: robot.Address, Robot: robot.Robot, World: robot.World, Devices: devices, Settings: all.Settings(robot),
+				Dial: source.Dialer(robot.Robot), IsSimulated: isSimulated,
+			})
 		}
 	}
 	return stop, nil
