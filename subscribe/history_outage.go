@@ -59,6 +59,7 @@ func (h *history) restart() {
 	if h.isOfEndedTrial {
 		h.inherited = nil
 		h.outage = nil
+		h.wasLost = false
 		h.isOfEndedTrial = false
 	}
 	h.release()
@@ -75,6 +76,10 @@ func (h *history) noteReading() {
 	h.latestReading = readingTime{clock: eval.env.Time + eval.env.Offset, arrival: eval.inputs.Robot.Inputs().Arrival()}
 	if h.series != nil {
 		return
+	}
+	if !h.hasHadReading {
+		h.hasHadReading = true
+		h.beginTimer()
 	}
 	if earlier := eval.earlierOutages[h.id()]; earlier != nil {
 		delete(eval.earlierOutages, h.id())
@@ -93,6 +98,7 @@ func (h *history) endOutage() {
 	var step float64 // s by which the clock has been set
 	if now.clock < kept.start.clock-input.MinTimeout {
 		if h.eval.inputs.Robot.Inputs().Server != input.RealServer {
+			h.wasLost = false
 			h.endRecovery()
 			return
 		}

@@ -39,6 +39,7 @@ func (s *Session) keepLimits() bool {
 func (f *feed) endTrial() {
 	clear(f.earlierOutages)
 	for _, s := range f.sessions {
+		s.eval.timers.lost = nil
 		s.eval.endTrial()
 		if s.ticker != nil {
 			s.trialEpoch = s.epoch + 1

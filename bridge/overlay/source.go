@@ -307,7 +307,7 @@ func (b *source) update(q *sequence, epoch api.Epoch, drop []string, put, tell [
 
 func (b *source) install(e *entry, whole bool, drop []string, put, tell []*sub) {
 	e.asked++
-	out := &api.Install{Handle: e.handle, Set: e.set, Whole: whole, Drop: drop}
+	out := &api.Install{Handle: e.handle, Owner: e.key.Client + " " + e.key.Session.String(), Set: e.set, Whole: whole, Drop: drop}
 	for _, sub := range put {
 		out.Put = append(out.Put, sub.Subscription)
 	}

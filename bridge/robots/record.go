@@ -33,6 +33,7 @@ func stateParts() []recordPart {
 		placesPart(),
 		posePart(),
 		{name: "spells", save: saveSpells, restore: restoreSpells},
+		{name: "timers", save: saveTimers, restore: restoreTimers},
 	}
 }
 

@@ -450,6 +450,7 @@ func (s *session) addRobot(name string, patterns []string) *robot {
 	}
 	r.reckoning.robot = r
 	r.matching = c.Matcher.NewSession(subscribe.SessionConfig{Robot: name, World: s.server.World, Emit: emit, Failed: c.Sink.Failed, Initial: true, Pack: true, Report: r.reckoning.report, PoseDoubt: r.reckoning.poseDoubt, Sight: s.owner.sighted, Clock: s.now, Arrival: s.arrival, Live: true, Places: r.placesConfig()})
+	r.matching.KeepTimers(subscribe.TimersConfig{OwnerOf: s.owner.ownerOf, Begun: r.noteRecordChange})
 	if c.Shadow && !s.owner.tookOver {
 		r.shadow = shadow.NewRobot(r.matching, r.trail)
 		r.shadow.Annotate = r.annotatePublished

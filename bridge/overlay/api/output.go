@@ -50,6 +50,7 @@ type Heartbeat struct{ Message protocol.Heartbeat }
 // their policies. An Install that changes nothing asks for the counts alone.
 type Install struct {
 	Handle Handle
+	Owner  string          // names the key's client and session
 	Set    uint64          // counts up, one more than the key's last if there is a change; Hit.Set tells it back
 	Whole  bool            // the set begins empty (a new key, or after a restart)
 	Drop   []string        // ids that end

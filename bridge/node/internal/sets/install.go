@@ -163,6 +163,11 @@ func (i *installer) reachMarker(in *install) {
 func (i *installer) install(ctx context.Context, some []*install) bool {
 	mayBeCheaper := map[subscribe.Key]bool{}
 	for _, in := range some {
+		if in.Ends {
+			i.robots.ForgetOwner(subscribe.Key(in.Handle))
+		} else {
+			i.robots.SetOwner(subscribe.Key(in.Handle), in.Owner)
+		}
 		if !i.sets.OnlyAdds(&in.Change) {
 			mayBeCheaper[subscribe.Key(in.Handle)] = true
 		}
