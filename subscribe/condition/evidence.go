@@ -131,7 +131,7 @@ type Comparison struct {
 	HoldsBeyond bool
 }
 
-// Comparison returns how the condition uses an operator that is a call of elapsed.
+// Comparison returns how the condition uses an operator that is a call of elapsed or age.
 func (t *Terms) Comparison(operator int) Comparison { return t.sampled[operator].comparison }
 
 // describeOperators takes the arguments of a condition's temporal operators apart.
@@ -145,7 +145,7 @@ func (c *Compiler) describeOperators(p *Program) ([]sampledTerms, *Error) {
 	}
 	all := make([]sampledTerms, len(whole.calls))
 	for i, call := range whole.calls {
-		if call.window.Function == temporal.Elapsed {
+		if call.window.Function == temporal.Elapsed || call.window.Function == temporal.Age {
 			all[i].comparison = whole.comparisonOf(root, call)
 		}
 		for j := 0; call.truth && j < len(call.sampled); j++ {

@@ -71,8 +71,8 @@ func TestAgeIsBlindAfterARestart(t *testing.T) {
 			t.Errorf("%d matches, blind for %q", len(matches), blindFor)
 		}
 		time.Sleep(20 * time.Second)
-		if matches, _ := o.drain(); len(matches) == 0 {
-			t.Error("no match, although the time since the restart decides")
+		if matches, blindFor := o.drain(); len(matches) == 0 || blindFor != nil {
+			t.Errorf("the time since the restart decides, but it has %d matches, and is blind for %q", len(matches), blindFor)
 		}
 	})
 }
