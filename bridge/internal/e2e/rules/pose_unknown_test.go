@@ -286,8 +286,8 @@ func TestRobotWithoutARuleOnItsPose(t *testing.T) {
 		s.disconnectFor(65 * time.Second)
 		s.expectToReach(s.robot.trueX() + 3.5)
 	})
-	simulatePose(t, "any more", func(s *poseSite) {
-		s.start(door)
+	simulatePose(t, "any more, and without an origin", func(s *poseSite) {
+		s.start(strings.Replace(door, "origin = [-1, 0, 0]\n", "", 1))
 		s.park()
 		s.restart()
 		time.Sleep(time.Second)
