@@ -11,14 +11,19 @@ import (
 
 const overdue = "elapsed(position.x < 1) > 6"
 
-// hasGap reports whether a window lacks samples, which is not so while it fills.
-func hasGap(blindFor []string) bool {
-	return slices.ContainsFunc(blindFor, func(message string) bool { return strings.Contains(message, "has a gap") })
+const gapCause = "has a gap"
+
+func hasCause(blindFor []string, cause string) bool {
+	return slices.ContainsFunc(blindFor, func(message string) bool { return strings.Contains(message, cause) })
 }
 
 func TestElapsedIsBlindAfterARestart(t *testing.T) {
 	for how, end := range map[string]func(*rig.Broker){"stop": (*rig.Broker).Stop, "kill": (*rig.Broker).Kill} {
-		for _, condition := range []string{overdue, overdue + " && neighbours(1) == 0", "fleet_count(" + overdue + ") > 0"} {
+		for condition, cause := range map[string]string{
+			overdue:                            gapCause,
+			overdue + " && neighbours(1) == 0": gapCause,
+			"fleet_count(" + overdue + ") > 0": "elapsed has no value",
+		} {
 			for place, edge := range map[string]int{"source": 0, "other broker": 1} {
 				rig.SimulateSite(t, how+", "+condition+" at "+place, func(s *rig.Site) {
 					robot := &rig.Robot{}
@@ -35,7 +40,7 @@ func TestElapsedIsBlindAfterARestart(t *testing.T) {
 						o.drain()
 						source.Start()
 						time.Sleep(20 * time.Second)
-						if matches, blindFor := o.drain(); len(matches) > 0 || !hasGap(blindFor) {
+						if matches, blindFor := o.drain(); len(matches) > 0 || !hasCause(blindFor, cause) {
 							s.Fatalf("%d matches, blind for %q", len(matches), blindFor)
 						}
 					}
@@ -67,7 +72,7 @@ func TestAgeIsBlindAfterARestart(t *testing.T) {
 		o.drain()
 		b.Start()
 		time.Sleep(20 * time.Second)
-		if matches, blindFor := o.drain(); len(matches) > 0 || !hasGap(blindFor) {
+		if matches, blindFor := o.drain(); len(matches) > 0 || !hasCause(blindFor, gapCause) {
 			t.Errorf("%d matches, blind for %q", len(matches), blindFor)
 		}
 		time.Sleep(20 * time.Second)
@@ -95,7 +100,7 @@ func TestNewSubscriptionOnlyFillsAfterARestart(t *testing.T) {
 		time.Sleep(20 * time.Second)
 		_, oldBlindFor := old.drain()
 		matches, blindFor := fresh.drain()
-		if len(matches) > 0 || hasGap(blindFor) || !hasGap(oldBlindFor) {
+		if len(matches) > 0 || hasCause(blindFor, gapCause) || !hasCause(oldBlindFor, gapCause) {
 			t.Errorf("the new one has %d matches, and is blind for %q; the old one for %q", len(matches), blindFor, oldBlindFor)
 		}
 	})
