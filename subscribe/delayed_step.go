@@ -18,7 +18,7 @@ func (t *ticker) replay(to view.Moment) {
 	hasWindows := false
 	selectsDevices := false
 	for _, h := range t.eval.histories {
-		if h.isOnTicks() {
+		if h.entry.sub.OnTicks() {
 			hasWindows = true
 			selectsDevices = selectsDevices || len(h.entry.sub.Spec.Devices) > 0
 		}

@@ -61,7 +61,7 @@ func (s *Session) emitFound(a *view.Arrival, inputLost bool) {
 	if s.index.snapshot.stepUsers > 0 && a.Kind != view.KindNearest {
 		s.emitOrPostpone(a, inputLost)
 	} else {
-		s.handOverOrHold(a, inputLost)
+		s.handOver(a, inputLost)
 	}
 }
 
@@ -70,7 +70,12 @@ func (s *Session) handOver(a *view.Arrival, inputLost bool) {
 	if s.eval.mute {
 		return
 	}
-	slices.SortFunc(s.found, compareFound)
+	slices.SortFunc(s.found, func(x, y found) int {
+		if x.key != y.key {
+			return cmp.Compare(x.key, y.key)
+		}
+		return cmp.Compare(x.entry.sub.Spec.ID, y.entry.sub.Spec.ID)
+	})
 	if s.load.isLapDue() {
 		s.load.charge(s.found.sample)
 	}
@@ -80,7 +85,7 @@ func (s *Session) handOver(a *view.Arrival, inputLost bool) {
 		match [1]Match
 	})
 	m, matches := &one.Matched, slices.Grow(one.match[:0], len(s.found))
-	*m = s.headerOf(a)
+	*m = Matched{Device: a.Device, Interface: a.Interface, Index: int(a.Device.Index), Time: a.Time, Slip: a.Slip, Trial: a.Device.Annotation.Trial, Version: s.index.snapshot.version}
 	keys, whole, messages := 0, false, false
 	for i, f := range s.found {
 		if i == 0 || f.key != s.found[i-1].key {
@@ -120,18 +125,6 @@ func (s *Session) handOver(a *view.Arrival, inputLost bool) {
 	s.load.startLap()
 }
 
-func compareFound(x, y found) int {
-	if x.key != y.key {
-		return cmp.Compare(x.key, y.key)
-	}
-	return cmp.Compare(x.entry.sub.Spec.ID, y.entry.sub.Spec.ID)
-}
-
-// headerOf returns what identifies a reading in a Matched.
-func (s *Session) headerOf(a *view.Arrival) Matched {
-	return Matched{Device: a.Device, Interface: a.Interface, Index: int(a.Device.Index), Time: a.Time, Slip: a.Slip, Trial: a.Device.Annotation.Trial, Version: s.index.snapshot.version}
-}
-
 func (s *Session) encodeReading(a *view.Arrival) []byte {
 	scan, isScan := a.View.(*view.Laser)
 	takesPacked := func(f found) bool { return f.entry.sub.whole() && !f.entry.sub.Unpacked }
@@ -168,8 +161,8 @@ func (r *readingEncoder) encode(a *view.Arrival) []byte {
 // states that matches point to.
 var isTrue, isFalse = true, false
 
-// stateOf is content without the values.
-func (s *Session) stateOf(f found, a *view.Arrival, inputLost bool) Match {
+// content is what a match sends.
+func (s *Session) content(f found, a *view.Arrival, inputLost bool) Match {
 	spec := &f.entry.sub.Spec
 	m := Match{ID: spec.ID, Latest: spec.Keep == protocol.KeepLatest}
 	if trigger(spec) == protocol.TriggerChange {
@@ -180,14 +173,8 @@ func (s *Session) stateOf(f found, a *view.Arrival, inputLost bool) Match {
 			m.Blind = inputLost || s.lacksInput(f.entry, a)
 		}
 	}
-	return m
-}
-
-// content is what a match sends.
-func (s *Session) content(f found, a *view.Arrival, inputLost bool) Match {
-	m := s.stateOf(f, a, inputLost)
 	switch {
-	case f.entry.sub.Spec.Messages:
+	case spec.Messages:
 		m.Values = protocol.NoValues
 	case len(f.entry.sub.selected) > 0:
 		m.Values = s.selectedValues(f.entry, a)
@@ -218,46 +205,33 @@ func (v *evaluator) values(load *workload, t *ticker, e *entry, a *view.Arrival,
 	}
 	b := append(v.buffer[:0], '{')
 	for i, sel := range e.sub.selected {
-		b = appendName(b, i, sel.name)
-		b = v.appendSelection(b, load, t, e, sel, a, packer)
+		if i > 0 {
+			b = append(b, ',')
+		}
+		b = view.AppendString(b, sel.name)
+		b = append(b, ':')
+		if load.skips(e) {
+			b = append(b, "null"...)
+			continue
+		}
+		rebased := v.ahead == nil && v.robot.Positions() > 1 && (sel.program.UsesBase() || e.sub.program.UsesBase())
+		if rebased {
+			v.see(v.robot.Rebase(a, v.robot.Base(e.sub.wantsDevice)))
+		}
+		v.recall(e, sel.program)
+		if sel.program.UsesProximity() && t != nil {
+			t.frames.Lend(&v.env, e.sub.isLimit())
+		}
+		var err error
+		if b, err = sel.program.AppendMember(b, &v.machine, &v.env, sel.name, packer); err != nil {
+			v.counts.failures++
+			v.failed(e, "select "+sel.name+": "+err.Error())
+		}
+		if rebased {
+			v.see(a)
+		}
+		load.lapEntry(e)
 	}
 	v.buffer = append(b, '}')
 	return packer.Seal(v.buffer)
-}
-
-// appendName appends what precedes the value of an object's member.
-func appendName(b []byte, member int, name string) []byte {
-	if member > 0 {
-		b = append(b, ',')
-	}
-	return append(view.AppendString(b, name), ':')
-}
-
-// appendSelection appends the value of one selected expression. The Env must have the arrival.
-func (v *evaluator) appendSelection(b []byte, load *workload, t *ticker, e *entry, sel selection, a *view.Arrival, packer *protocol.Packer) []byte {
-	if load.skips(e) {
-		return append(b, "null"...)
-	}
-	rebased := v.ahead == nil && v.robot.Positions() > 1 && (sel.program.UsesBase() || e.sub.program.UsesBase())
-	if rebased {
-		v.see(v.robot.Rebase(a, v.robot.Base(e.sub.wantsDevice)))
-	}
-	v.recall(e, sel.program)
-	switch {
-	case !sel.program.UsesProximity():
-	case v.ahead == nil:
-		v.env.History = nil // it is that of the ticks
-	default:
-		t.frames.Lend(&v.env, e.sub.isLimit())
-	}
-	b, err := sel.program.AppendMember(b, &v.machine, &v.env, sel.name, packer)
-	if err != nil {
-		v.counts.failures++
-		v.failed(e, "select "+sel.name+": "+err.Error())
-	}
-	if rebased {
-		v.see(a)
-	}
-	load.lapEntry(e)
-	return b
 }

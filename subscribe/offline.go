@@ -169,26 +169,8 @@ func (o *Offline) Settle() {
 		}
 		w.stage.Settle()
 	}
-	if o.CompleteFirst && !o.first.ended {
-		o.first.end()
-		o.eachSession((*Session).refillHeld)
-		o.eachSession((*Session).reviewHeld)
-	}
+	o.first.end()
 	o.Advance()
-}
-
-// End is Settle at the end of the input. It also hands over the matches that wait for their selections.
-func (o *Offline) End() {
-	o.Settle()
-	o.eachSession((*Session).EmitPostponed)
-}
-
-func (o *Offline) eachSession(do func(*Session)) {
-	for _, w := range o.worlds {
-		for _, s := range w.sessions {
-			do(s)
-		}
-	}
 }
 
 // Stats returns the counts of each world's stage.

@@ -20,9 +20,6 @@ type postponedMatch struct {
 // findAwaitedKinds returns the kinds that the selections read, or 0 if they never wait.
 func (s *Subscription) findAwaitedKinds() (kinds view.Kinds) {
 	for _, sel := range s.selected {
-		if sel.program.UsesProximity() { // it sees the step at its tick
-			continue
-		}
 		kinds |= sel.program.Mentioned() | agedKindsOf(sel.program)
 		if sel.program.UsesBase() {
 			kinds |= view.KindPosition.Set()
@@ -58,7 +55,7 @@ func (s *Session) emitOrPostpone(a *view.Arrival, inputLost bool) {
 	}
 	if len(ready) > 0 {
 		s.found = ready
-		s.handOverOrHold(a, inputLost)
+		s.handOver(a, inputLost)
 	}
 	s.found = all
 	s.spareFound = ready
@@ -86,17 +83,14 @@ func (s *Session) hasSelectedReadings(m postponedMatch) bool {
 	return s.eval.dueOfAnyDevice(m.entry.sub.awaitedKinds) == 0
 }
 
-// HasPostponed reports whether matches wait for selected readings or ticks. Prime hands over those whose
+// HasPostponed reports whether matches wait for their selections. Prime hands over those whose
 // subscriptions have ended or changed.
-func (s *Session) HasPostponed() bool { return len(s.postponed) > 0 || len(s.held) > 0 }
+func (s *Session) HasPostponed() bool { return len(s.postponed) > 0 }
 
 // EmitPostponed hands over the matches that wait for their selections, because no more readings will come.
 func (s *Session) EmitPostponed() {
-	s.emitPostponed(anyMatch)
-	s.releaseHeld(anyEntry)
+	s.emitPostponed(func(postponedMatch) bool { return true })
 }
-
-func anyMatch(postponedMatch) bool { return true }
 
 // emitPostponed hands over the postponed matches that are ready. It changes the robot's arrival and the Env.
 func (s *Session) emitPostponed(isReady func(postponedMatch) bool) {
@@ -124,7 +118,7 @@ func (s *Session) emitPostponed(isReady func(postponedMatch) bool) {
 		}
 		if len(ready) > 0 {
 			s.found = ready
-			s.handOverOrHold(a, false)
+			s.handOver(a, false)
 		}
 	}
 	clear(s.postponed[len(left):])

@@ -116,7 +116,9 @@ func (r *Robots) LookBack(ctx context.Context, matcher *subscribe.Matcher, sub *
 			}
 		}
 	}
-	offline.End()
+	if sub.OnTicks() {
+		offline.Settle()
+	}
 	return h, nil
 }
 

@@ -222,12 +222,7 @@ func (r *Robot) report(condition int, e Episode) {
 	if r.sink.Span != nil {
 		r.sink.Span(condition, e.Start, e.End)
 	}
-	switch {
-	case r.sink.Episode == nil:
-	case r.query.subs[condition].HoldsMatches():
-		held := &r.heldValues[condition]
-		held.episodes = append(held.episodes, e)
-	default:
+	if r.sink.Episode != nil {
 		r.sink.Episode(e)
 	}
 }
