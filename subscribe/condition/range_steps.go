@@ -64,16 +64,20 @@ func (r *rangeBuilder) stepFor(n node, lets []*ast.VariableDeclaratorNode) range
 		return func(e *Env) valueRange { return windowRange(operator, e) }
 	}
 	closed := r.withLocals(n, lets)
-	windows := recalledIn(closed)
-	if len(windows) == 0 {
+	if len(recalledIn(closed)) == 0 {
 		return r.plainStep(closed, nil)
+	}
+	if test, ok := n.(*ast.BinaryNode); ok && test.Operator == "in" && r.types[test.Left] == Int {
+		if span, isSpan := test.Right.(*ast.BinaryNode); isSpan && span.Operator == ".." && r.haveRanges(span.Left, span.Right) {
+			return spanStep(r.add(test.Left, lets), r.add(span.Left, lets), r.add(span.Right, lets))
+		}
 	}
 	if choice, ok := n.(*ast.ConditionalNode); ok && r.haveRanges(choice.Cond, choice.Exp1, choice.Exp2) {
 		return choiceStep(r.add(choice.Cond, lets), r.add(choice.Exp1, lets), r.add(choice.Exp2, lets))
 	}
 	apply, operands := operationOf(n)
-	if apply == nil || !r.haveRanges(operands...) {
-		return r.plainStep(closed, windows)
+	if apply == nil || !r.haveRanges(operands...) && !r.mayBeNumbers(operands) {
+		return r.plainStep(closed, r.usesOfWindows(n, lets))
 	}
 	var steps []int
 	for _, operand := range operands {
@@ -96,6 +100,60 @@ func (r *rangeBuilder) withLocals(n node, lets []*ast.VariableDeclaratorNode) no
 
 func (r *rangeBuilder) haveRanges(nodes ...node) bool {
 	return !slices.ContainsFunc(nodes, func(n node) bool { return r.types[n] != Bool && !r.types[n].number() })
+}
+
+// mayBeNumbers reports whether one operand is a number, and the others may turn out to be, like the elements of a map.
+func (r *rangeBuilder) mayBeNumbers(operands []node) bool {
+	hasNumber := slices.ContainsFunc(operands, func(n node) bool { return r.types[n].number() })
+	return hasNumber && !slices.ContainsFunc(operands, func(n node) bool { return !r.types[n].mayBeNumber() })
+}
+
+// windowUse is a place where an operation without a range reads windows, directly or through a local.
+type windowUse struct {
+	windows []int
+	around  []int // the steps of that place, and of the parts that contain it
+}
+
+// isOpen reports whether missing samples can reach the operation. A part that has only one value stops them.
+func (u windowUse) isOpen(e *Env) bool {
+	isFixed := func(step int) bool { return e.ranges[step].lo == e.ranges[step].hi && !e.ranges[step].mayBeNaN }
+	return lacksSamples(u.windows, e) && !slices.ContainsFunc(u.around, isFixed)
+}
+
+// usesOfWindows returns the uses within a node, and adds their steps.
+func (r *rangeBuilder) usesOfWindows(whole node, lets []*ast.VariableDeclaratorNode) (uses []windowUse) {
+	var parts []node
+	ast.Find(whole, func(part node) bool {
+		parts = append(parts, part)
+		return false
+	})
+	if slices.ContainsFunc(parts, func(part node) bool { _, is := part.(*ast.VariableDeclaratorNode); return is }) {
+		return []windowUse{{windows: recalledIn(r.withLocals(whole, lets))}}
+	}
+	for _, place := range parts {
+		_, isWindow := recalled(place)
+		_, isName := place.(*ast.IdentifierNode)
+		if !isWindow && !isName {
+			continue
+		}
+		use := windowUse{windows: recalledIn(r.withLocals(place, lets))}
+		if len(use.windows) == 0 {
+			continue
+		}
+		for _, part := range parts {
+			isAround := part != whole && ast.Find(part, func(n node) bool { return n == place }) != nil
+			if isAround && r.haveRanges(part) && !readsElement(part) {
+				use.around = append(use.around, r.add(part, lets))
+			}
+		}
+		uses = append(uses, use)
+	}
+	return uses
+}
+
+// readsElement reports whether a node has a `#`.
+func readsElement(n node) bool {
+	return ast.Find(n, func(n node) bool { _, is := n.(*ast.PointerNode); return is }) != nil
 }
 
 // operationOf returns how a node passes on the ranges of its operands, or nil if it does not.
@@ -133,6 +191,13 @@ func operationStep(apply rangeFunc, operands []int) rangeStep {
 	}
 }
 
+// spanStep is for `x in low..high`, with whole numbers.
+func spanStep(x, low, high int) rangeStep {
+	return func(e *Env) valueRange {
+		return rangeOfAnd(rangeOfAtLeast(e.ranges[x], e.ranges[low]), rangeOfAtMost(e.ranges[x], e.ranges[high]))
+	}
+}
+
 func choiceStep(condition, ifTrue, ifFalse int) rangeStep {
 	return func(e *Env) valueRange {
 		switch e.ranges[condition].truth() {
@@ -145,8 +210,8 @@ func choiceStep(condition, ifTrue, ifFalse int) rangeStep {
 	}
 }
 
-// plainStep evaluates a node as usual. It can have any value if it fails, or if one of its windows lacks samples.
-func (r *rangeBuilder) plainStep(n node, windows []int) rangeStep {
+// plainStep evaluates a node as usual. It can have any value if it fails, or if missing samples can reach it.
+func (r *rangeBuilder) plainStep(n node, uses []windowUse) rangeStep {
 	anything := anyNumber()
 	var evaluate floatFunc
 	if r.types[n] == Bool {
@@ -158,7 +223,7 @@ func (r *rangeBuilder) plainStep(n node, windows []int) rangeStep {
 	}
 	inputs := r.inputs
 	return func(e *Env) valueRange {
-		if lacksSamples(windows, e) {
+		if slices.ContainsFunc(uses, func(u windowUse) bool { return u.isOpen(e) }) {
 			return anything
 		}
 		e.begin(inputs)

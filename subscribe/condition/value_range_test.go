@@ -118,3 +118,37 @@ func TestNestedLocalsTakeOneStepEach(t *testing.T) {
 		t.Errorf("got %v in %d steps, want true in at most %d", got, len(e.ranges), 2*levels)
 	}
 }
+
+// Ten samples decide a comparison of their count, wherever it stands. Two do not.
+func TestDecidedPartStopsMissingSamples(t *testing.T) {
+	const count = "count_over(time > 0, 20)"
+	for _, text := range []string{
+		count + ` >= {"": 3, "r1": 5}[robot]`,
+		"0.4 > [0.5, 0.3][" + count + " >= 3 ? 1 : 0]",
+		"any([0.7, 2], # < (" + count + " >= 3 ? 1 : 0.5))",
+		"let n = " + count + "; any([0.7, 2], # < (n >= 3 ? 1 : 0.5))",
+		"let many = " + count + " >= 3; sin(many ? 1 : 0) > 0.5",
+		"(" + count + " not in 0..2) == true",
+	} {
+		p := compileTerm(t, text)
+		for samples, want := range map[float64]truth{10: isTrue, 2: unknown} {
+			e := &Env{History: incompleteHistory{fixedHistory{samples}, []temporal.Bounds{temporal.BoundsOf(&temporal.Window{Function: temporal.Count})}}}
+			if got := p.resultOverRanges(e); got != want {
+				t.Errorf("%s with %v samples: got %v, want %v", text, samples, got, want)
+			}
+		}
+	}
+}
+
+func TestUndecidedUseKeepsAnOperationOpen(t *testing.T) {
+	for _, text := range []string{
+		"let n = count_over(time > 0, 20); any([n % 2, n >= 3 ? 5 : 0], # == 0)",
+		"any([10], count_over(time > 0, 20) <= #)",
+		"any([10], let n = count_over(time > 0, 20); n <= #)",
+	} {
+		e := &Env{History: incompleteHistory{fixedHistory{10}, []temporal.Bounds{temporal.BoundsOf(&temporal.Window{Function: temporal.Count})}}}
+		if got := compileTerm(t, text).resultOverRanges(e); got != unknown {
+			t.Errorf("%s: got %v, want unknown", text, got)
+		}
+	}
+}
