@@ -195,7 +195,7 @@ type Robots struct {
 
 	worldChanged  chan struct{} // holds one: a session has a nextWorld
 	supplyChanges atomic.Uint64
-	keyOwners     sync.Map // see SetOwner
+	keyOwners     concurrent.Map // see SetOwner
 	fairness      *fairShares
 	backlogs      backlogMeter
 	turns         turns
