@@ -172,7 +172,8 @@ func TestEvidenceOfTrials(t *testing.T) {
 		expectQuery(t, files, "--measure x=position.x --warm-up 1 --csv", `^0 .*,trial\n.*,3,3,3,3,.*,1\n.*,1,1,1,1,.*,2\n.*,4,4,4,4,.*,3\n$`)
 		expectQuery(t, files, "position.x>2 --summary --robot a --csv", `,trial\nquery,a,51,.*,1\nquery,a,0,.*,2\nquery,a,30,.*,3\n$`)
 		expectQuery(t, files, "position.x>2 --episodes --robot a --json", `"start":5,"end":10,.*"trial":1}\n.*"start":0.1,"end":3,.*"trial":3}\n$`)
-		expectQuery(t, files, "--never fleet_max(position.x)>9", `^0 (pass .*coverage 100 %.*\n){3}`)
+		// a has streamed while it stood, so it is not parked in the last tick of trial 2, which only b reports.
+		expectQuery(t, files, "--never fleet_max(position.x)>9", `^0 pass .*coverage 100 %.*\npass .*coverage 98.7 %.*\npass .*coverage 100 %.*\n`)
 		expectQuery(t, files, "--eventually position.x>2 --from @6", `^0 pass .*trial 1\)\n.*leaves out these trials: 2, 3`)
 	}
 
