@@ -33,8 +33,8 @@ func (w *watcher) hint(ctx context.Context, client *callboard.Client) {
 	}
 	answer, ok := w.explain(ctx, robots)
 	switch {
-	case ok && answer.Impossible:
-		w.note("the condition cannot become true for %s, given its name and the ranges of its devices:", safetext.Line(answer.Robot))
+	case ok && answer.Impossible && hasAllInputs(answer):
+		w.note("the condition cannot become true for %s, given its name, its world and the ranges of its devices:", safetext.Line(answer.Robot))
 		_ = cmdclient.PrintTerms(w.env.Stderr, answer) // as for any note
 	case ok && hasAllInputs(answer): // the robot has appeared since the count
 	default:
