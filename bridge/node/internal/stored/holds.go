@@ -47,15 +47,13 @@ func (m *Mirror) OrderChanges(book *holds.Book) []api.Record {
 	return m.values(api.SpaceOrders).ChangesTo(book.State().Values()).Records(api.SpaceOrders)
 }
 
-// RestoreOrders returns the orders in the store. It forgets those that it cannot read, so that they stay there; see Unread.
+// RestoreOrders returns the orders in the store. It forgets the values that it cannot read, so that they stay there; see Unread.
 func (m *Mirror) RestoreOrders() holds.State {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	maps.DeleteFunc(m.spaces[api.SpaceOrders], func(key, value string) bool {
-		_, unread := holds.ParseValues(api.Values{key: value})
-		return unread != nil
-	})
 	state, _ := holds.ParseValues(m.spaces[api.SpaceOrders])
+	read := state.Values()
+	maps.DeleteFunc(m.spaces[api.SpaceOrders], func(key, _ string) bool { return read[key] == "" })
 	return state
 }
 

@@ -43,7 +43,7 @@ func TestLossRevivesClearedStop(t *testing.T) {
 
 func TestUnreadOrderIsReportedAndStays(t *testing.T) {
 	m := New(storeAtOnce)
-	m.Restore(api.Values{"b\t1": "{"}.Records(api.SpaceOrders))
+	m.Restore(api.Values{"b\t1": "{", "b\t1\tr0\t": `{"broker":"b","number":1,"released":[{"pattern":"r0"}]}`}.Records(api.SpaceOrders))
 	if m.Unread() == nil {
 		t.Error("it is not reported")
 	}
