@@ -28,7 +28,7 @@ func (v *evaluator) predicted(sub *Subscription, kinds view.Kinds) (due view.Kin
 	if sub.mayRepeatTests() {
 		return v.dueOfAnyDevice(kinds)
 	}
-	// Limits repeat no test, so they wait only for a reading that makes the same one.
+	// Limits and fleet arguments without windows repeat no test, so they wait only for a reading that makes the same one.
 	others := kinds &^ v.tested.Kind.Set() &^ view.KindTopic.Set()
 	if others == 0 || v.tested.Kind == view.KindTopic {
 		return 0
