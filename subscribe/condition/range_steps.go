@@ -172,6 +172,9 @@ func operationOf(n node) (apply rangeFunc, operands []node) {
 	case f == nil:
 		return nil, nil
 	case len(arguments) == 1:
+		if list, isList := arguments[0].(*ast.ArrayNode); isList && (f.Name == "min" || f.Name == "max") && len(list.Nodes) > 1 {
+			return binaryRanges[f.Name], list.Nodes
+		}
 		return unaryRanges[f.Name], arguments
 	default:
 		return binaryRanges[f.Name], arguments

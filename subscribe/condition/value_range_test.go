@@ -36,7 +36,7 @@ func formulasWithRanges() (all []string) {
 		x = "max_over(time, 1)"
 		y = "min_over(time, 1)"
 	)
-	numbers := []string{x + " ** 2", x + " ** 3", "-" + x, "+" + x, fmt.Sprintf("%s > 0 ? %s : 1", x, y)}
+	numbers := []string{x + " ** 2", x + " ** 3", fmt.Sprintf("max([%s, %s])", x, y), fmt.Sprintf("min([%s, %s, 1])", x, y), "-" + x, "+" + x, fmt.Sprintf("%s > 0 ? %s : 1", x, y)}
 	for name := range unaryRanges {
 		if unicode.IsLetter(rune(name[0])) && name != "not" {
 			numbers = append(numbers, fmt.Sprintf("%s(%s)", name, x))
@@ -129,6 +129,7 @@ func TestDecidedPartStopsMissingSamples(t *testing.T) {
 		"let n = " + count + "; any([0.7, 2], # < (n >= 3 ? 1 : 0.5))",
 		"let many = " + count + " >= 3; sin(many ? 1 : 0) > 0.5",
 		"(" + count + " not in 0..2) == true",
+		"max([" + count + ", 1]) > 3",
 	} {
 		p := compileTerm(t, text)
 		for samples, want := range map[float64]truth{10: isTrue, 2: unknown} {
