@@ -40,6 +40,7 @@ type follower struct {
 	at      string             // URL of the broker
 	others  map[string]int     // events by name
 	lossy   bool               // gaps are right
+	had     map[string]float64 // by source: the last number that the killed program got
 	changed chan struct{}      // closed at each change
 }
 
@@ -83,8 +84,12 @@ func (f *follower) take(m object) {
 	case "detached":
 		f.at = ""
 	case "gap":
-		if to, has := m["to"].(float64); f.lossy && has {
-			f.last[fmt.Sprint(m["source"])] = to
+		source := fmt.Sprint(m["source"])
+		to, has := m["to"].(float64)
+		// The program can acknowledge more between saving its state and being killed.
+		isSinceSaved := m["why"] == "acknowledged" && m["from"] == f.last[source]+1 && to <= f.had[source]
+		if has && (f.lossy || isSinceSaved) {
+			f.last[source] = to
 			break
 		}
 		fallthrough
@@ -169,6 +174,7 @@ func (f *follower) again() {
 	f.mu.Lock()
 	clear(f.latest)
 	num, _ := state["num"].(object)
+	f.had = maps.Clone(f.last)
 	clear(f.last)
 	for source, n := range num {
 		f.last[source] = n.(float64)
