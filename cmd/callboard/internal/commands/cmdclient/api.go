@@ -20,10 +20,11 @@ import (
 var ErrNoRoute = errors.New("the broker has no such route")
 
 // isOldBroker reports whether a response is from a broker with a lower protocol number. Those up to
-// release 0.9 send none, but neither does a proxy, whose own pages are not JSON.
+// release 0.9 send none, but neither does a proxy, whose own answers are server errors or not JSON.
 func isOldBroker(answer *http.Response) bool {
 	version, _ := strconv.Atoi(answer.Header.Get(protocol.VersionHeader)) // 0 without the header
-	return version < protocol.Version && strings.HasPrefix(answer.Header.Get("Content-Type"), "application/json")
+	isJSON := strings.HasPrefix(answer.Header.Get("Content-Type"), "application/json")
+	return version < protocol.Version && isJSON && answer.StatusCode < http.StatusInternalServerError
 }
 
 // CallAPI makes a request to /api/PATH of a broker. A refusal is a *callboard.Error.

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"strconv"
+	"strings"
 	"testing"
 
 	callboard "callboard/clients/go"
@@ -35,5 +36,18 @@ func TestCallAPIRefusesAnOldBroker(t *testing.T) {
 		if !errors.Is(err, test.want) {
 			t.Errorf("%s: got %v, want %v", name, err, test.want)
 		}
+	}
+}
+
+func TestCallAPIShowsTheStatusOfAProxy(t *testing.T) {
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		w.WriteHeader(http.StatusBadGateway)
+		io.WriteString(w, "{}")
+	}))
+	defer proxy.Close()
+	_, err := CallAPI(t.Context(), callboard.Config{}, proxy.URL, http.MethodGet, "standby", nil)
+	if err == nil || !strings.Contains(err.Error(), "502") {
+		t.Errorf("got %v, want the status 502", err)
 	}
 }
