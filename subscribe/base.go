@@ -61,9 +61,9 @@ func (s *Session) findWithSelection(pass int, a *view.Arrival) {
 			s.watchers(k, a)
 		}
 	}
-	if s.eval.arrivedKind != 0 { // these have one kind
+	if s.eval.step.arrived != 0 { // these have one kind
 		s.sure = s.sure[:before]
-	} else if pass != onlyPass || s.unplaced || a.Kind == view.KindTopic || a.HasSeveralScanners() || s.otherEvent() != nil || s.eval.isStepOver {
+	} else if pass != onlyPass || s.unplaced || a.Kind == view.KindTopic || a.HasSeveralScanners() || s.otherEvent() != nil || s.eval.step.isOver {
 		kept := slices.DeleteFunc(s.sure[before:], func(e *entry) bool { return !s.tests(e.sub, a) })
 		s.sure = s.sure[:before+len(kept)]
 	}
@@ -84,9 +84,7 @@ func (s *Session) tests(sub *Subscription, a *view.Arrival) bool {
 	switch {
 	case sub.OnTicks():
 		return s.eval.testsAtTick(sub, a)
-	case s.eval.isStepOver && !s.eval.mayHaveWaited(sub):
-		return false
-	case s.eval.arrivedKind != 0 && !s.eval.repeatsFor(sub, sub.stepKinds()):
+	case s.eval.step.isSecondTest() && !s.eval.conditionHasWaited(sub):
 		return false
 	case sub.ignoresTopic(a), !sub.wantsArrival(a), s.unplaced && sub.UsesWorldFrame() && !sub.program.Partial():
 		return false

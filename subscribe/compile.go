@@ -66,6 +66,7 @@ func (m *Matcher) compileTexts(s protocol.Subscription, freshness string, rewrit
 			return nil, problem
 		}
 	}
+	sub.holdsMatches = sub.UsesProximity() && !sub.OnTicks()
 	sub.awaitedKinds = sub.findAwaitedKinds()
 	sub.stepUse = sub.findStepUse()
 	if sub.tellsFalse() {

@@ -34,6 +34,9 @@ func (s *Session) Review(now float64) {
 	if s.eval.robot.Devices() == 0 && s.by == nil {
 		s.begin() // nothing else makes a robot that has never been up follow the demand for poses
 	}
+	if len(s.held) > 0 {
+		s.expireHeld(now)
+	}
 	s.feed.health.Review(now)
 	if t := s.ticker; t != nil {
 		t.review(s.epoch)

@@ -169,8 +169,27 @@ func (o *Offline) Settle() {
 		}
 		w.stage.Settle()
 	}
-	o.first.end()
+	if o.CompleteFirst && !o.first.ended {
+		o.first.end()
+		o.eachSession((*Session).refillHeld)
+		o.eachSession((*Session).reviewHeld)
+	}
 	o.Advance()
+}
+
+// End is Settle, and also hands over the matches that wait for their selections. Call it at the end
+// of the input, or of a step on whose matches the next one depends.
+func (o *Offline) End() {
+	o.Settle()
+	o.eachSession((*Session).EmitPostponed)
+}
+
+func (o *Offline) eachSession(do func(*Session)) {
+	for _, w := range o.worlds {
+		for _, s := range w.sessions {
+			do(s)
+		}
+	}
 }
 
 // Stats returns the counts of each world's stage.

@@ -53,7 +53,7 @@ func (m *Matcher) Expression(text string) (*condition.Program, *protocol.Problem
 // passTime takes the time of a message that is not tested.
 func (s *Session) passTime(time float64, isReset bool) {
 	if isReset {
-		s.EmitPostponed()
+		s.emitPostponed(anyMatch)
 		s.epoch++
 		s.restart()
 	}

@@ -31,6 +31,7 @@ type Subscription struct {
 
 	stepUse      stepUse
 	awaitedKinds view.Kinds // see findAwaitedKinds
+	holdsMatches bool       // see HoldsMatches
 
 	arguments  []*argument // of its fleet functions
 	isArgument bool        // it is the probe of such an argument, and has no owner

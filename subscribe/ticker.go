@@ -20,6 +20,7 @@ type ticker struct {
 	poses       posereport.Reporter
 	contributor contributor
 	frames      ticks.Sequencer
+	latest      int64  // µs, of the latest reading
 	trial       uint32 // of the latest reading
 	trialEpoch  uint32 // in which that began
 
@@ -73,6 +74,7 @@ func (t *ticker) take(a *view.Arrival, epoch uint32) {
 	if !ok {
 		return
 	}
+	t.latest = at.Time
 	if t.frames.Kinds.Has(a.Kind.Set()) {
 		if oldest, full := t.frames.Keep(a, t.onBaseClock(a, at)); full {
 			t.enterTick()

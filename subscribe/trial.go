@@ -62,7 +62,7 @@ func (s *Session) restartTicks(endedEpoch uint32) {
 
 func (v *evaluator) endTrial() {
 	for _, h := range v.histories {
-		if v.owns(h.entry) {
+		if v.ownsHistory(h) {
 			h.endTrial()
 		}
 	}

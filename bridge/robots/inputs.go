@@ -113,9 +113,13 @@ func (s *session) advance(now float64) {
 
 func (r *robot) advance(now float64) {
 	r.session.stopwatch.startAtFirstLap(r, &r.session.lane)
+	heldMatches := r.matching.CountHeld()
 	r.core.Advance(now)
 	if r.delayed {
 		r.matching.Review(now)
+	}
+	if r.trail != nil && r.matching.CountHeld() < heldMatches {
+		r.trail.Expired(r.matching.CountHeld())
 	}
 	r.post()
 	r.session.stopwatch.stop()

@@ -116,9 +116,7 @@ func (r *Robots) LookBack(ctx context.Context, matcher *subscribe.Matcher, sub *
 			}
 		}
 	}
-	if sub.OnTicks() {
-		offline.Settle()
-	}
+	offline.End()
 	return h, nil
 }
 

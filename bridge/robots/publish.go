@@ -220,11 +220,9 @@ func (r *robot) takePublished(x *published.Reading, payload any) {
 	r.reviewMembership(in, r.matching)
 	if isLate && !tested.Silent {
 		m.Time = in.nextStamp(m.Time, true)
-		notified := len(r.matched)
 		s.decoded = now.Add(-x.Delay)
-		r.testPublished(&shadow.Published{Addr: x.Addr(), Bearings: x.Bearings, Silent: true, Messages: []shadow.Message{m}}, payload)
+		r.testPublished(&shadow.Published{Addr: x.Addr(), Bearings: x.Bearings, Silent: true, Messages: []shadow.Message{m}, IsRepeated: true}, payload)
 		s.decoded = now
-		r.matched = append(r.matched[:notified], onlyStates(r.matched[notified:])...)
 		r.endLateChange()
 	}
 }
@@ -272,7 +270,9 @@ func (r *robot) testPublished(x *shadow.Published, payload any) {
 		r.session.owner.fields.note(payload)
 		r.past.add(entry{at: time.Now(), device: d, subtype: m.Subtype, time: m.Time, body: m.Body})
 		reading := player.Reading{Device: d, Subtype: m.Subtype, Time: m.Time, Payload: payload, Body: m.Body}
+		r.matching.SetRepeating(x.IsRepeated)
 		r.test(reading)
+		r.matching.SetRepeating(false)
 	}
 	if r.trail != nil {
 		x.Version = r.matching.Version()

@@ -162,10 +162,9 @@ func (p Publishers) Restore(name string, x *published.Reading, arrivedAt time.Ti
 		if arrivedAt.Before(now) {
 			s.decoded = arrivedAt
 		}
-		one.testPublished(&shadow.Published{Addr: x.Addr(), Bearings: x.Bearings, Messages: []shadow.Message{m}}, payload)
+		one.testPublished(&shadow.Published{Addr: x.Addr(), Bearings: x.Bearings, Messages: []shadow.Message{m}, IsRepeated: true}, payload)
 		s.decoded = now
 		one.collects = false
-		one.matched = onlyStates(one.matched)
 		if one.trail != nil {
 			one.post()
 		}
@@ -175,15 +174,4 @@ func (p Publishers) Restore(name string, x *published.Reading, arrivedAt time.Ti
 		one.matched = nil
 	})
 	return nil
-}
-
-func onlyStates(all []*subscribe.Matched) []*subscribe.Matched {
-	for _, m := range all {
-		for i := range m.Matches {
-			key := &m.Matches[i]
-			key.Subscriptions = slices.DeleteFunc(slices.Clone(key.Subscriptions), func(s subscribe.Match) bool { return s.State == nil })
-		}
-		m.Matches = slices.DeleteFunc(m.Matches, func(key subscribe.KeyMatches) bool { return len(key.Subscriptions) == 0 })
-	}
-	return slices.DeleteFunc(all, func(m *subscribe.Matched) bool { return len(m.Matches) == 0 })
 }

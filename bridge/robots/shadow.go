@@ -202,6 +202,7 @@ func (r *robot) postState() {
 	policies, version := r.matching.Policies()
 	r.post() // initial notifications precede the state that includes them
 	state := &shadow.State{Version: version, Held: r.matching.Holding(), Policies: policies, Histories: r.matching.Histories()}
+	state.HeldMatches = r.matching.CountHeld()
 	state.Skipped = r.matching.SkippedKeys()
 	state.Trial = r.currentTrial()
 	state.NoPlayer, state.World = r.session.client == nil, r.session.server.World
@@ -264,6 +265,8 @@ func of(x shadow.Item) (robot string, version uint64) {
 	case *shadow.Published:
 		return x.Robot, x.Version
 	case *shadow.Flushed:
+		return x.Robot, 0
+	case *shadow.Expired:
 		return x.Robot, 0
 	case *shadow.Anew:
 		return x.Robot, 0

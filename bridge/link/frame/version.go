@@ -4,7 +4,7 @@ import "fmt"
 
 // Version numbers the protocols between brokers: links, pairs and pools. Brokers of different
 // versions refuse each other. Raise it whenever a message changes, as DESIGN.md describes.
-const Version = 7
+const Version = 8
 
 // Remedy is the advice for brokers of different versions. Both ends log it, so it names neither.
 const Remedy = "run the same release on all brokers (see docs/6-brokers/upgrading.md)"

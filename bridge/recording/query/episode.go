@@ -30,18 +30,25 @@ type Range struct {
 }
 
 // widen adds the selected values of a notification to the ranges of a condition's span.
-func (r *Robot) widen(condition int, values []byte) {
+func (r *Robot) widen(condition int, values []byte, time float64) {
+	if r.query.subs[condition].HoldsMatches() {
+		r.heldValues[condition].takeValues(values)
+	} else if ranges := r.rangesToWiden(condition); ranges != nil && !r.hides(time) {
+		*ranges = addValues(*ranges, values)
+	}
+}
+
+// rangesToWiden returns the ranges that take the values of a condition's present match, or nil outside a span.
+func (r *Robot) rangesToWiden(condition int) *map[string]Range {
 	s := &r.held[condition]
 	if !s.open && !s.isFinal {
-		return
+		return nil
 	}
 	sub := r.query.subs[condition]
 	if !sub.OnTicks() && sub.Kinds()&r.lags.kinds != 0 { // followLaggingDevices finds their span
-		union := &r.unions[condition]
-		union.newValues = addValues(union.newValues, values)
-		return
+		return &r.unions[condition].newValues
 	}
-	s.values = addValues(s.values, values)
+	return &s.values
 }
 
 // addValues widens ranges, which may be nil, to include the numbers among selected values.

@@ -23,9 +23,9 @@ func (r *Robot) emit(m *subscribe.Matched) {
 			}
 		}
 	}
-	if first := &m.Matches[0]; first.Key == asked && r.sink.Episode != nil && !r.hides(m.Time) { // after its span has begun
+	if first := &m.Matches[0]; first.Key == asked && r.sink.Episode != nil { // after its span has begun
 		for _, s := range first.Subscriptions {
-			r.widen(r.query.ids[s.ID], s.Values)
+			r.widen(r.query.ids[s.ID], s.Values, m.Time)
 		}
 	}
 }

@@ -91,6 +91,7 @@ type Robot struct {
 	missed     condition.Cause // since that message, if it was
 	states     map[string]bool // that were last notified, by id
 	held       []span          // by condition
+	heldValues []heldValues    // by condition
 	tally      Tally
 	notified   []notified // by condition
 
@@ -176,6 +177,9 @@ func has(devices []*player.Device, d *player.Device) bool {
 func (r *Robot) config(world string) subscribe.SessionConfig {
 	c := subscribe.SessionConfig{Robot: r.name, World: world, Emit: r.emit, Failed: r.sink.Failed, Reset: r.reset, Bare: r.query.config.Bare || r.sink.Notify == nil}
 	c.WantsReading = r.sink.WantsReading
+	if r.sink.Episode != nil {
+		c.Held = r.noteHeld
+	}
 	if r.sink.Histories != nil {
 		r.sink.Histories(func(text string) condition.History { return r.session.History(asked, text) })
 	}
@@ -334,12 +338,15 @@ func (r *Robot) End() {
 	r.run.end()
 	if r.up {
 		r.session.Flush()
-		r.session.EmitPostponed()
 		r.noteWarnings()
+	}
+	if r.session != nil {
+		r.session.EmitPostponed()
 	}
 	r.noteUnfilledVelocities()
 	for i := range r.held {
 		r.endSpans(i)
+		r.heldValues[i].reportEpisodes(r.sink.Episode)
 	}
 	if r.session != nil && r.wanted {
 		r.tally.stats(r.session.Stats())

@@ -54,7 +54,7 @@ func (run *Run) NewRobot(name string, sink Sink) *Robot {
 	q := run.query
 	r := &Robot{query: q, run: run, sink: sink, name: name, wanted: q.WantsRobot(name),
 		stamp: never, searched: q.absolute, outside: q.config.From != nil || q.config.RelativeFrom != nil, ticks: clock{never, never},
-		held: make([]span, len(q.subs)), unions: make([]union, len(q.subs)),
+		held: make([]span, len(q.subs)), heldValues: make([]heldValues, len(q.subs)), unions: make([]union, len(q.subs)),
 		tally: newTally(name, len(q.subs)), notified: make([]notified, len(q.subs)), annotated: map[player.Addr][2]*player.Device{}}
 	r.core, r.judged = core.NewJudged(core.Config{Name: name, Output: r.decided}, q.criteria)
 	return r

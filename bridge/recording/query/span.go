@@ -222,7 +222,12 @@ func (r *Robot) report(condition int, e Episode) {
 	if r.sink.Span != nil {
 		r.sink.Span(condition, e.Start, e.End)
 	}
-	if r.sink.Episode != nil {
+	switch {
+	case r.sink.Episode == nil:
+	case r.query.subs[condition].HoldsMatches():
+		held := &r.heldValues[condition]
+		held.episodes = append(held.episodes, e)
+	default:
 		r.sink.Episode(e)
 	}
 }

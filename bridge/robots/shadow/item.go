@@ -56,6 +56,14 @@ type Flushed struct {
 	Robot string `wire:"1"`
 }
 
+// Expired says that matches of a robot have gone out without their tick.
+type Expired struct {
+	Robot       string `wire:"1"`
+	HeldMatches int    `wire:"2"` // that still wait
+}
+
+func (*Expired) item() {}
+
 // Primed says that the subscriptions of a version of the matcher were tested on a
 // robot's latest readings.
 type Primed struct {
@@ -101,6 +109,8 @@ type State struct {
 	World     string              `wire:"12"`
 	Skipped   []subscribe.Key     `wire:"13"` // whose tests are skipped
 	Trial     *Trial              `wire:"14"` // nil for a published robot
+
+	HeldMatches int `wire:"15"` // that wait for a tick
 }
 
 // DeviceState is the newest of a device.
@@ -163,6 +173,7 @@ var codec = frame.NewCodec(frame.Types{
 	15: reflect.TypeFor[Forgot](),
 	16: reflect.TypeFor[Skipped](),
 	17: reflect.TypeFor[Trial](),
+	18: reflect.TypeFor[Expired](),
 })
 
 // Append appends an item.

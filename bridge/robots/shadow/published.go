@@ -17,6 +17,8 @@ type Published struct {
 	Bearings []float64   `wire:"5"` // rad, of a sonar's elements
 	Messages []Message   `wire:"6"`
 	World    string      `wire:"7"`
+
+	IsRepeated bool `wire:"8"` // subscribers have had the messages
 }
 
 func (*Published) item() {}
@@ -63,6 +65,8 @@ func (r *Robot) publish(x *Published) {
 		d.Annotation = r.Annotate(d.Addr, d.Annotation)
 	}
 	r.session.Changed(d)
+	r.session.SetRepeating(x.IsRepeated)
+	defer r.session.SetRepeating(false)
 	for _, m := range x.Messages {
 		form, ok := iface.Lookup(d.Interf, player.Data, m.Subtype)
 		if !ok {

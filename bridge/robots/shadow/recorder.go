@@ -146,6 +146,9 @@ func (d *marked) keep(subtype uint8, time float64, body []byte) {
 // Flushed notes that what was held was given.
 func (t *Trail) Flushed() { t.note(&Flushed{t.robot}) }
 
+// Expired notes that matches have gone out without their tick, and how many still wait.
+func (t *Trail) Expired(heldMatches int) { t.note(&Expired{t.robot, heldMatches}) }
+
 // Forgot notes what a forget of the robot has dropped.
 func (t *Trail) Forgot(forgot *Forgot) { t.note(forgot) }
 

@@ -347,6 +347,8 @@ func (r *Robot) do(then Item) {
 		}
 	case *Flushed:
 		r.session.Flush()
+	case *Expired:
+		r.session.KeepHeld(x.HeldMatches)
 	case *Anew:
 		if x.Up {
 			r.session.Up(r.all())
@@ -461,6 +463,7 @@ func (r *Robot) take(now api.Instant, s *State, by *subscribe.Change) {
 	if !s.Held {
 		r.session.Flush()
 	}
+	r.session.KeepHeld(s.HeldMatches)
 	r.session.SetPolicies(s.Policies)
 	r.session.SetHistories(s.Histories)
 	r.groups, r.sound = nil, r.aligned()

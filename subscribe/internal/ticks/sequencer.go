@@ -2,6 +2,7 @@
 package ticks
 
 import (
+	"math"
 	"slices"
 
 	"callboard/player"
@@ -102,6 +103,23 @@ func (s *Sequencer) AwaitsTick() bool {
 	return s.Selected && s.Poses.Placed && (s.tested.Epoch != last.Epoch || s.tested.Time < last.Time)
 }
 
+// ExpectsTicks reports whether the poses so far can give the robot a further tick.
+func (s *Sequencer) ExpectsTicks() bool {
+	if len(s.ends) > 0 {
+		return true
+	}
+	pose := view.Moment{Epoch: s.Poses.Pose.Epoch, Time: s.Poses.Pose.Time}
+	isLost := math.IsNaN(s.Poses.Pose.X) && s.HasTested(pose)
+	isStale := s.dropped && s.HasTested(pose)
+	return s.Poses.Placed && !isLost && !isStale
+}
+
+// HasTested reports whether a tick at or after a moment has been tested.
+func (s *Sequencer) HasTested(at view.Moment) bool { return s.tested.Compare(at) >= 0 }
+
+// HasTick reports whether a tick has tested the robot, and no later one has left it out.
+func (s *Sequencer) HasTick() bool { return s.Now != nil && !s.dropped }
+
 // Moment returns the time of the latest tick that was tested.
 func (s *Sequencer) Moment() view.Moment {
 	f, _ := s.Now.Frame()
@@ -198,8 +216,7 @@ func (s *Sequencer) restart() {
 // EndConnection ends the robot's states. Offline and in a replayed outage, its open
 // ticks are still tested, because the input cannot wait for them.
 func (s *Sequencer) EndConnection(epoch uint32) {
-	isReplayed := slices.ContainsFunc(s.Robot.Reporting(), func(d *player.Device) bool { return d.Annotation.Disconnected })
-	if (s.Offline || isReplayed) && s.AwaitsTick() {
+	if s.testsAfterEnd() {
 		s.ends = append(s.ends, s.lastTick())
 	} else if len(s.ends) == 0 {
 		s.Tester.EndStates()
@@ -207,6 +224,14 @@ func (s *Sequencer) EndConnection(epoch uint32) {
 		s.ended = epoch
 	}
 }
+
+func (s *Sequencer) testsAfterEnd() bool {
+	isReplayed := slices.ContainsFunc(s.Robot.Reporting(), func(d *player.Device) bool { return d.Annotation.Disconnected })
+	return (s.Offline || isReplayed) && s.AwaitsTick()
+}
+
+// OutlastsConnection reports whether open ticks would still be tested after EndConnection.
+func (s *Sequencer) OutlastsConnection() bool { return len(s.ends) > 0 || s.testsAfterEnd() }
 
 // Views returns the last two ticks; either may be nil. Only limits and latches use late poses and
 // values. For all others, a late robot has no view, and a tick with a late pose is no previous tick,

@@ -4,8 +4,10 @@ package failover
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"math"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -73,6 +75,58 @@ func TestProximityAcrossTakeovers(t *testing.T) {
 			}
 			h.More(ctx, 100)
 			mend()
+		}
+	})
+}
+
+// The world pauses between two ticks, so the last scan's match goes out without its tick. The side
+// that takes over must not send it again.
+func TestSelectedDistanceAcrossATakeover(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
+		world := brokertest.NewPuppets(t, "r0", "r1")
+		var isPaused atomic.Bool
+		rig.Of(t).Go(func(ctx context.Context) error {
+			pace := time.Tick(50 * time.Millisecond)
+			for step := 2; ctx.Err() == nil; <-pace {
+				if isPaused.Load() && step%2 == 0 {
+					continue
+				}
+				at := float64(step) / 20
+				world.Scan(0, at)
+				world.Move(0, at, 0, 0)
+				world.Move(1, at, 1+at/8, 0)
+				step++
+			}
+			return nil
+		})
+		table := fmt.Sprintf("[[player]]\naddress = %q\n[player.robots]\nr0 = [\"position2d:0\", \"laser:0\"]\nr1 = [\"position2d:1\"]\n", world.Player.Address)
+		pair := rig.Of(t).Pair(rig.PairConfig{Text: table, HasWitness: true})
+		active := pair.AwaitSync()
+		pair.Sides[active].AwaitRobots(2)
+		c := rig.Of(t).Client(pair.Sides[active], pair.Sides[1-active])
+		selected := map[string]string{"d": "nearest.distance"}
+		brokertest.Subscribe(t, c, protocol.Subscription{ID: "scans", Robots: []string{"r0"}, Condition: "laser.min > 0", Select: selected})
+		pair.AwaitAligned(1 - active)
+		time.Sleep(3 * time.Second)
+		isPaused.Store(true)
+		time.Sleep(2 * time.Second)
+		pair.Lose("killed", active)
+		time.Sleep(2 * time.Second)
+		isPaused.Store(false)
+
+		lastStep := 0
+		for count := range 200 {
+			n := brokertest.AwaitEvent(t, c, func(*callboard.Notification) bool { return true })
+			step := int(math.Round(n.Time * 20))
+			if count > 0 && step != lastStep+1 {
+				t.Fatalf("after step %d: %s", lastStep, n.Raw)
+			}
+			lastStep = step
+			var got struct{ D float64 }
+			rig.Of(t).Must(json.Unmarshal(n.Subscriptions[0].Values, &got))
+			if isTick := step%2 == 0; isTick && count > 30 && math.Abs(got.D-(1+n.Time/8)) > 1e-6 {
+				t.Fatalf("the distance is of another step: %s", n.Raw)
+			}
 		}
 	})
 }

@@ -280,7 +280,7 @@ func (c *Controller) step(from *client, commands iter.Seq2[protocol.Command, err
 // Stepped ends the step that reached the simulated time now, in s. It sends the step's
 // notifications, and stops the robots whose velocity has ended.
 func (c *Controller) Stepped(now float64, last bool) {
-	c.offline.Settle()
+	c.offline.End()
 	c.now = microseconds(now)
 	c.notePausedGoals()
 	c.motion.Advance(c.now)

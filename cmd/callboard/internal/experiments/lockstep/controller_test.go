@@ -60,6 +60,13 @@ func control(role string) {
 		}
 		return
 	}
+	if role == "across" {
+		must(c.Subscribe(ctx, callboard.Subscription{ID: "x", Condition: "pose.x > -9", Select: map[string]string{"n": "neighbours(1)"}}))
+		for step, err := range c.Steps(ctx) {
+			fmt.Print(len(must(step, err).Notifications))
+		}
+		return
+	}
 	s := must(c.Subscribe(ctx, callboard.Subscription{ID: "x", Condition: "pose.x > -9", Select: map[string]string{"cm": "int(pose.x * 100 + 0.5)"}}))
 	fmt.Println(os.Getenv("CALLBOARD_SEED"), s.Robots, strings.Contains(string(must(c.List(ctx, "robots"))), `"robot":"r0"`))
 	for step, err := range c.Steps(ctx) {
@@ -92,7 +99,12 @@ func (r receiver) Arrive(_ int, m player.Reading)  { r.c.Arrive(m) }
 
 // run simulates one robot for eight steps.
 func run(ctx context.Context, config Config) error {
-	file, problems := worldfile.Load(func(string) ([]byte, error) { return []byte(`position(name "r0" localization "gps")`), nil }, "one.world")
+	return runIn(ctx, config, `position(name "r0" localization "gps")`)
+}
+
+// runIn is run for the text of a world file.
+func runIn(ctx context.Context, config Config, text string) error {
+	file, problems := worldfile.Load(func(string) ([]byte, error) { return []byte(text), nil }, "one.world")
 	world := must(sim.New(sim.Config{World: must(file, problems.First())}))
 	stepper := must(simdriver.NewStepper(simdriver.Config{World: world}, "one", nil))
 	config.Stepper = stepper
@@ -109,6 +121,14 @@ func run(ctx context.Context, config Config) error {
 		c.Stepped(world.Time().Seconds(), i == 7)
 	}
 	return c.Await(ctx)
+}
+
+func TestStepBetweenTicksHasItsOwnMatch(t *testing.T) {
+	var out strings.Builder
+	err := runIn(t.Context(), Config{Command: as("across"), Output: &out}, `interval_sim 25 position(name "r0" localization "gps" update_interval 25)`)
+	if want := "11111111"; err != nil || out.String() != want {
+		t.Errorf("error %v, matches by step %s, want %s", err, out.String(), want)
+	}
 }
 
 func TestMessagesTakeEffectInSimulatedTime(t *testing.T) {

@@ -17,20 +17,6 @@ type postponedMatch struct {
 	device player.Addr
 }
 
-// findAwaitedKinds returns the kinds that the selections read, or 0 if they never wait.
-func (s *Subscription) findAwaitedKinds() (kinds view.Kinds) {
-	for _, sel := range s.selected {
-		kinds |= sel.program.Mentioned() | agedKindsOf(sel.program)
-		if sel.program.UsesBase() {
-			kinds |= view.KindPosition.Set()
-		}
-	}
-	if s.OnTicks() || s.Spec.Messages || !s.isTestedBesideOthers(kinds) {
-		return 0
-	}
-	return kinds
-}
-
 // emitOrPostpone hands over the matches in found that need not wait, and leaves found as it is.
 func (s *Session) emitOrPostpone(a *view.Arrival, inputLost bool) {
 	all := s.found
@@ -55,7 +41,7 @@ func (s *Session) emitOrPostpone(a *view.Arrival, inputLost bool) {
 	}
 	if len(ready) > 0 {
 		s.found = ready
-		s.handOver(a, inputLost)
+		s.handOverOrHold(a, inputLost)
 	}
 	s.found = all
 	s.spareFound = ready
@@ -64,14 +50,7 @@ func (s *Session) emitOrPostpone(a *view.Arrival, inputLost bool) {
 // awaitSelectedReadings reports whether a match of the tested reading must wait, and notes that in its step.
 func (s *Session) awaitSelectedReadings(e *entry) bool {
 	kinds := e.sub.awaitedKinds
-	if kinds == 0 || s.eval.isStepOver {
-		return false
-	}
-	due := s.eval.dueOfAnyDevice(kinds)
-	if due != 0 {
-		s.feed.health.Stamps.Await(s.eval.testedDevice(), due, kinds)
-	}
-	return due != 0
+	return !s.eval.step.isOver && s.eval.await(s.eval.dueOfAnyDevice(kinds), kinds) != 0
 }
 
 func (s *Session) isPostponed(e *entry) bool {
@@ -83,14 +62,17 @@ func (s *Session) hasSelectedReadings(m postponedMatch) bool {
 	return s.eval.dueOfAnyDevice(m.entry.sub.awaitedKinds) == 0
 }
 
-// HasPostponed reports whether matches wait for their selections. Prime hands over those whose
+// HasPostponed reports whether matches wait for selected readings or ticks. Prime hands over those whose
 // subscriptions have ended or changed.
-func (s *Session) HasPostponed() bool { return len(s.postponed) > 0 }
+func (s *Session) HasPostponed() bool { return len(s.postponed) > 0 || len(s.held) > 0 }
 
 // EmitPostponed hands over the matches that wait for their selections, because no more readings will come.
 func (s *Session) EmitPostponed() {
-	s.emitPostponed(func(postponedMatch) bool { return true })
+	s.emitPostponed(anyMatch)
+	s.releaseHeld(anyEntry)
 }
+
+func anyMatch(postponedMatch) bool { return true }
 
 // emitPostponed hands over the postponed matches that are ready. It changes the robot's arrival and the Env.
 func (s *Session) emitPostponed(isReady func(postponedMatch) bool) {
@@ -118,7 +100,7 @@ func (s *Session) emitPostponed(isReady func(postponedMatch) bool) {
 		}
 		if len(ready) > 0 {
 			s.found = ready
-			s.handOver(a, false)
+			s.handOverOrHold(a, false)
 		}
 	}
 	clear(s.postponed[len(left):])
