@@ -69,7 +69,7 @@ func (s *Session) HasPostponed() bool { return len(s.postponed) > 0 || len(s.hel
 // EmitPostponed hands over the matches that wait for their selections, because no more readings will come.
 func (s *Session) EmitPostponed() {
 	s.emitPostponed(anyMatch)
-	s.releaseHeld(anyEntry)
+	s.ReleaseHeld()
 }
 
 func anyMatch(postponedMatch) bool { return true }

@@ -195,6 +195,9 @@ func (f *feed) begin() {
 
 func (f *feed) end() {
 	for _, s := range f.sessions {
+		if len(s.held) > 0 {
+			s.reviewHeld()
+		}
 		s.end()
 	}
 }

@@ -33,6 +33,8 @@ type heldMatch struct {
 	isComplete bool
 }
 
+func (m *heldMatch) isPublished() bool { return m.header.Device.Annotation.Published }
+
 // HoldsMatches reports whether only the selections compare robots. The matches then wait for a tick.
 func (s *Subscription) HoldsMatches() bool { return s.holdsMatches }
 
@@ -74,6 +76,7 @@ func (s *Session) hold(f found, a *view.Arrival, inputLost bool) {
 	hasTicks := s.config.Report != nil && s.eval.robot.Positions() > 0
 	m.isComplete = !hasTicks
 	s.hasLateMatch = s.hasLateMatch || m.isLate
+	s.hasPublishedMatch = s.hasPublishedMatch || m.isPublished()
 	s.held = append(s.held, m)
 	if s.config.Held != nil {
 		s.config.Held(f.key, m.match.ID, a.Time)
@@ -146,6 +149,10 @@ func (s *Session) describesMatch(tick view.Moment, m *heldMatch) bool {
 	switch {
 	case tick.Epoch != m.at.Epoch:
 		return false
+	case m.isPublished():
+		return true
+	case tick.Time > m.at.Time+s.matcher.proximity.Stale.Microseconds():
+		return false
 	case tick.Time >= m.at.Time+period:
 		return m.isLate || t.frames.Before == nil
 	case tick.Time <= m.at.Time-period:
@@ -176,6 +183,9 @@ func (s *Session) reviewHeld() {
 		t.leaveTick()
 	}
 	s.hasLateMatch = false
+	if s.hasPublishedMatch {
+		s.releasePublished()
+	}
 	ready := 0
 	for ; ready < len(s.held); ready++ {
 		m := &s.held[ready]
@@ -239,7 +249,23 @@ func (s *Session) releaseHeld(isDue func(*entry) bool) {
 	s.emitHeld(released)
 }
 
-func anyEntry(*entry) bool { return true }
+// releasePublished hands over the matches of published readings, and the earlier ones of their
+// subscriptions. They cannot wait, because a publisher's confirmation says that they are stored.
+func (s *Session) releasePublished() {
+	s.hasPublishedMatch = false
+	isDue := map[*entry]bool{}
+	for i := range s.held {
+		if m := &s.held[i]; m.isPublished() {
+			isDue[m.entry] = true
+		}
+	}
+	s.releaseHeld(func(e *entry) bool { return isDue[e] })
+}
+
+// ReleaseHeld hands over the matches that wait for a tick.
+func (s *Session) ReleaseHeld() {
+	s.releaseHeld(func(*entry) bool { return true })
+}
 
 // emitHeld passes complete matches to SessionConfig.Emit. Those of one reading go together.
 func (s *Session) emitHeld(all []heldMatch) {

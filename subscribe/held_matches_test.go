@@ -143,19 +143,36 @@ func TestStandbyLeavesExpiryToTheActive(t *testing.T) {
 	w.expectNow(`across 1.1{"d":null,"r":1}`)
 }
 
-func TestRepeatedReadingNeitherRepeatsNorDropsAHeldMatch(t *testing.T) {
-	w := newLiveWorld(t)
-	scanner := *tickDevices[1]
+// publish sends a scan of a second, published scanner.
+func (w *liveWorld) publish(at, scan float64) {
+	scanner := *tickDevices[2]
 	scanner.Annotation.Published = true
 	w.sessions[0].Changed(&scanner)
-	publish := func(at float64) {
-		w.send(0, 0, at, 1)
-		w.sessions[0].Arrive(player.Reading{Device: &scanner, Subtype: 1, Time: at, Payload: halfCircle(1.5)})
-	}
-	publish(1)
+	w.sessions[0].Arrive(player.Reading{Device: &scanner, Subtype: 1, Time: at, Payload: halfCircle(float32(scan))})
+}
+
+func TestMatchOfAPublishedReadingDoesNotWait(t *testing.T) {
+	w := newLiveWorld(t)
+	w.publish(1, 1.5)
+	w.expectNow(`plain 1{"r":1.5}`, `across 1{"d":8,"r":1.5}`)
+}
+
+func TestRepeatedReadingNeitherMatchesNorDropsAHeldMatch(t *testing.T) {
+	w := newLiveWorld(t)
+	w.stepA(1, 1, 1.5)
 	w.sessions[0].SetRepeating(true)
-	publish(1.1)
+	w.publish(1, 1)
 	w.send(1, 0, 1, 7)
-	w.send(1, 0, 1.1, 7)
 	w.expectNow(`plain 1{"r":1.5}`, `across 1{"d":6,"r":1.5}`)
+}
+
+func TestMatchOfABacklogGetsNoLaterTick(t *testing.T) {
+	w := newLiveWorld(t)
+	for step := 10; step <= 40; step++ {
+		w.send(0, 0, float64(step)/10, 1)
+		w.send(1, 0, float64(step)/10, 7)
+	}
+	w.send(0, 1, 1, 1.5)
+	w.sessions[0].Flush()
+	w.expectNow(`plain 1{"r":1.5}`, `across 1{"d":null,"r":1.5}`)
 }

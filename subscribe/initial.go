@@ -15,6 +15,7 @@ func (s *Subscription) Initial() bool { return (s.Spec.Initial || s.tellsFalse()
 // SessionConfig.Initial. Every other method does so too, before its own work.
 func (s *Session) Prime() {
 	s.begin()
+	s.reviewHeld()
 	s.end()
 }
 

@@ -200,9 +200,12 @@ func (r *robot) postState() {
 		return
 	}
 	policies, version := r.matching.Policies()
+	if r.matching.CountHeld() > 0 { // the standby cannot rebuild them from a state
+		r.matching.ReleaseHeld()
+		r.trail.Expired(0)
+	}
 	r.post() // initial notifications precede the state that includes them
 	state := &shadow.State{Version: version, Held: r.matching.Holding(), Policies: policies, Histories: r.matching.Histories()}
-	state.HeldMatches = r.matching.CountHeld()
 	state.Skipped = r.matching.SkippedKeys()
 	state.Trial = r.currentTrial()
 	state.NoPlayer, state.World = r.session.client == nil, r.session.server.World

@@ -1,14 +1,14 @@
 package query
 
-import "callboard/subscribe"
+import (
+	"strconv"
 
-// heldGroups is the name under which a span keeps the range of the groups of its held matches.
-// No selected expression has it.
-const heldGroups = ""
+	"callboard/subscribe"
+)
 
 // heldValues joins a condition's episodes with the values of matches that wait for a tick. Those
 // can arrive after their episode has ended, so the episodes are reported at the end of the run.
-// Consecutive matches of one span form a group, and only its ranges are kept.
+// Consecutive matches of one span form a group. Until then, the span has the numbers of its groups in place of ranges.
 type heldValues struct {
 	groups   []map[string]Range
 	waiting  []int // the group of each match that has no values yet, or noGroup
@@ -34,12 +34,12 @@ func (r *Robot) noteHeld(key subscribe.Key, id string, time float64) {
 // joinGroup returns the group for the next match of the span that has the given ranges.
 func (h *heldValues) joinGroup(ranges *map[string]Range) int {
 	latest := len(h.groups) - 1
-	if numbers, has := (*ranges)[heldGroups]; has && int(numbers.Max) == latest {
+	if _, has := (*ranges)[strconv.Itoa(latest)]; has {
 		return latest
 	}
 	added := len(h.groups)
 	h.groups = append(h.groups, nil)
-	*ranges = addRange(*ranges, heldGroups, Range{float64(added), float64(added)})
+	*ranges = addRange(*ranges, strconv.Itoa(added), Range{float64(added), float64(added)})
 	return added
 }
 
@@ -54,10 +54,10 @@ func (h *heldValues) takeValues(values []byte) {
 // reportEpisodes passes the episodes to a sink, with their values.
 func (h *heldValues) reportEpisodes(sink func(Episode)) {
 	for _, e := range h.episodes {
-		numbers, hasMatches := e.Values[heldGroups]
+		numbers := e.Values
 		e.Values = nil
-		for n := int(numbers.Min); hasMatches && n <= int(numbers.Max); n++ {
-			e.Values = mergeRanges(e.Values, h.groups[n])
+		for _, number := range numbers {
+			e.Values = mergeRanges(e.Values, h.groups[int(number.Min)])
 		}
 		sink(e)
 	}

@@ -42,3 +42,45 @@ func TestEpisodesHaveTheValuesOfTheirOwnTicks(t *testing.T) {
 		t.Error(diff)
 	}
 }
+
+// The second scanner lags by 1 s, so the matches of the two scanners' episodes arrive in turn.
+func TestSelectingOtherRobotsChangesNoEpisode(t *testing.T) {
+	episodes := func(selected map[string]string) (got []string) {
+		near := protocol.Subscription{ID: "near", Robots: []string{"a"}, Condition: "laser.min < 1", Select: selected}
+		q, err := query.New(query.Config{Subscriptions: []protocol.Subscription{near}, Spans: true})
+		if err != nil {
+			t.Fatal(err)
+		}
+		run := q.NewRun()
+		a := run.NewRobot("a", query.Sink{Episode: func(e query.Episode) { got = append(got, fmt.Sprint(e.Start, e.End, e.Values["r"])) }})
+		b := run.NewRobot("b", query.Sink{})
+		base, prompt, lagging := device(player.InterfacePosition2D), device(player.InterfaceLaser), device(player.InterfaceLaser)
+		lagging.Index = 1
+		a.Up("", []*player.Device{base, prompt, lagging}, false)
+		b.Up("", []*player.Device{base}, false)
+		scan := func(d *player.Device, step, from, to int, nearRange float32) {
+			ranges := []float32{5, 5, 5}
+			if from <= step && step <= to {
+				ranges[1] = nearRange
+			}
+			a.Arrive(player.Reading{Device: d, Subtype: 1, Time: float64(step) / 10, Payload: &iface.LaserData{MinAngle: -1, MaxAngle: 1, Resolution: 1, MaxRange: 8, Ranges: ranges}})
+		}
+		for step := 50; step < 150; step++ {
+			for x, r := range []*query.Robot{a, b} {
+				r.Arrive(player.Reading{Device: base, Subtype: 1, Time: float64(step) / 10, Payload: &iface.Position2DData{Pos: iface.Pose2D{Px: float64(x)}}})
+			}
+			scan(prompt, step, 111, 113, 0.25)
+			scan(lagging, step-10, 100, 104, 0.5)
+		}
+		a.End()
+		b.End()
+		return got
+	}
+	want := episodes(map[string]string{"r": "laser.min"})
+	if len(want) != 2 {
+		t.Fatalf("without the selection: %v", want)
+	}
+	if diff := cmp.Diff(want, episodes(map[string]string{"r": "laser.min", "d": "nearest.distance"})); diff != "" {
+		t.Error(diff)
+	}
+}

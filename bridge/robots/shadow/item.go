@@ -109,8 +109,6 @@ type State struct {
 	World     string              `wire:"12"`
 	Skipped   []subscribe.Key     `wire:"13"` // whose tests are skipped
 	Trial     *Trial              `wire:"14"` // nil for a published robot
-
-	HeldMatches int `wire:"15"` // that wait for a tick
 }
 
 // DeviceState is the newest of a device.

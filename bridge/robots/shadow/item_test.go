@@ -34,7 +34,7 @@ func TestWireIsPinned(t *testing.T) {
 		&Skipped{Robot: "r", Version: 3, Keys: []subscribe.Key{4}},
 		&Trial{Robot: "r", Number: 3, IsResetting: true, OldStalls: []player.Addr{addr}, World: WorldTrial{"w", 3, true, 4, 2.5}},
 		&State{Robot: "r", Trial: &Trial{Number: 3}},
-		&State{Robot: "r", HeldMatches: 2}, &Expired{"r", 1}, &Published{Robot: "r", IsRepeated: true},
+		&Expired{"r", 1}, &Published{Robot: "r", IsRepeated: true},
 	}
 	var current [][]byte
 	for _, item := range all {

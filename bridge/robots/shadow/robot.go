@@ -463,7 +463,7 @@ func (r *Robot) take(now api.Instant, s *State, by *subscribe.Change) {
 	if !s.Held {
 		r.session.Flush()
 	}
-	r.session.KeepHeld(s.HeldMatches)
+	r.session.KeepHeld(0)
 	r.session.SetPolicies(s.Policies)
 	r.session.SetHistories(s.Histories)
 	r.groups, r.sound = nil, r.aligned()
