@@ -153,7 +153,9 @@ type Conn interface {
 	// Command has a command carried out behind those before to the same robot,
 	// and answer called with what comes of it, unless it returns an error.
 	Command(ctx context.Context, m protocol.Command, answer Answer) error
-	// List is the same for a list.
+	// Renew renews or ends the lease of the program's velocities.
+	Renew(m protocol.Renew) error
+	// List is Command for a list.
 	List(ctx context.Context, m protocol.List, answer Answer) error
 	// Task is the broker's: of a client's tasks.
 	Task(ctx context.Context, m any) error

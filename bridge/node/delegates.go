@@ -6,6 +6,7 @@ import (
 
 	"callboard/bridge/clientapi"
 	"callboard/bridge/drive/expiry"
+	"callboard/bridge/drive/leases"
 	"callboard/bridge/drive/sender"
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots"
@@ -117,4 +118,9 @@ func (n *Node) ForgetSets() {
 // nil: it is not known.
 func (n *Node) By(version uint64) *subscribe.Change {
 	return n.sets.By(version)
+}
+
+// RenewLease passes a renewal to the brokers of some robots, and their answers to report.
+func (n *Node) RenewLease(ctx context.Context, renewal leases.Renewal, robots []string, report func([]leases.Velocity)) {
+	n.commands.RenewLease(ctx, renewal, robots, report)
 }

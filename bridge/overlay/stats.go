@@ -111,6 +111,14 @@ func (b *Broker) Left() (fetches, tombstones, inboxes int) {
 // Reachable lists the other brokers that a path leads to, by id.
 func (b *Broker) Reachable() []api.BrokerID { return b.network.Reachable() }
 
+// ReaderOf returns the broker that is known to read a robot. It returns "" if only the registry could tell.
+func (b *Broker) ReaderOf(robot string) api.BrokerID {
+	if id, isRegistry := b.registry.WhereIs(robot); !isRegistry {
+		return id
+	}
+	return ""
+}
+
 // LinkStates returns the network as this broker knows it, by broker.
 func (b *Broker) LinkStates() []api.LinkState { return b.network.LinkStates() }
 

@@ -23,8 +23,7 @@ type keyed struct {
 }
 
 type keyedCommand struct {
-	robot    string
-	name     string
+	command  protocol.Command
 	from     sender.Sender
 	ticket   expiry.Ticket
 	expires  time.Time
@@ -41,16 +40,13 @@ func (s *session) keyedCommand(ctx context.Context, lane string, m protocol.Comm
 	}
 	from := s.sender(ctx)
 	ticket := s.ticket(ctx, from, m)
-	s.noteCommand(m, ticket.Position.Number)
+	s.noteCommand(from, m, ticket.Issued)
 	send := func(ctx context.Context) error {
 		ticket.Cancelled = s.keyed.leaveLane(m.Key)
-		if isTracked := s.keyed.add(m, from, ticket); !isTracked {
-			s.velocities.noteAnswer(ticket.Position.Number, nil)
-		}
+		s.keyed.add(m, from, ticket)
 		err := s.server.config.Broker.Task(expiry.With(sender.With(ctx, from), ticket), s.conn, &m)
 		if err != nil {
 			s.keyed.answered(m.Key)
-			s.velocities.noteAnswer(ticket.Position.Number, err)
 		}
 		return err
 	}
@@ -66,7 +62,6 @@ func (s *session) keyedCommand(ctx context.Context, lane string, m protocol.Comm
 	err := s.enqueue(ctx, lane, commandJob(from, m, &ticket), onlyErrors, func(ctx context.Context) (any, error) { return nil, send(ctx) })
 	if err != nil {
 		s.keyed.leaveLane(m.Key)
-		s.velocities.noteAnswer(ticket.Position.Number, err)
 	}
 	return err
 }
@@ -97,18 +92,17 @@ func (k *keyed) cancel(key string) {
 	}
 }
 
-func (k *keyed) add(m protocol.Command, from sender.Sender, ticket expiry.Ticket) (isTracked bool) {
+func (k *keyed) add(m protocol.Command, from sender.Sender, ticket expiry.Ticket) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	if _, again := k.sent[m.Key]; again || len(k.sent) >= maxKeyed {
-		return false
+		return
 	}
 	if k.sent == nil {
 		k.sent = map[string]keyedCommand{}
 	}
 	ttl, _ := protocol.Command{Key: m.Key, TTL: m.TTL}.Lifetime() // of the task, whatever the command
-	k.sent[m.Key] = keyedCommand{m.Robot, m.Name, from, ticket, time.Now().Add(ttl), make(chan struct{})}
-	return true
+	k.sent[m.Key] = keyedCommand{m, from, ticket, time.Now().Add(ttl), make(chan struct{})}
 }
 
 func (k *keyed) answered(key string) (c keyedCommand, found bool) {
@@ -126,7 +120,7 @@ func (k *keyed) addPredecessors(robots string, before *expiry.Predecessors) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	for _, c := range k.sent {
-		before.Add(robots, c.robot, c.ticket.Position.Number)
+		before.Add(robots, c.command.Robot, c.ticket.Position.Number)
 	}
 }
 
@@ -136,12 +130,12 @@ func (s *session) noteKeyedReply(reply *protocol.Reply) {
 	if !found || s.server.lockstep != nil {
 		return
 	}
+	m := c.command
 	if reply.Error != nil {
-		s.velocities.noteAnswer(c.ticket.Position.Number, &protocol.Problem{Code: reply.Error.Code})
+		s.noteAnswer(c.from, m, nil, &protocol.Problem{Code: reply.Error.Code})
 		return
 	}
-	s.velocities.noteAnswer(c.ticket.Position.Number, nil)
-	m := protocol.Command{Robot: c.robot, Name: c.name}
+	s.noteAnswer(c.from, m, reply.Result, nil)
 	s.finishTied(s.beginTied(c.from, s.credential.Load().grant, m), m, reply.Result, nil)
 }
 
@@ -151,7 +145,7 @@ func (k *keyed) await(ctx context.Context, m protocol.Command, ticket expiry.Tic
 	var earlier []keyedCommand
 	k.mu.Lock()
 	for _, c := range k.sent {
-		if c.robot == m.Robot && c.ticket.Position.Number < ticket.Position.Number {
+		if c.command.Robot == m.Robot && c.ticket.Position.Number < ticket.Position.Number {
 			earlier = append(earlier, c)
 		}
 	}

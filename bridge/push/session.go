@@ -53,7 +53,7 @@ type session struct {
 
 	unanswered unanswered
 	ties       ties
-	velocities velocities
+	lease      lease
 	patterns   *lockstepPatterns // nil until a controller needs them
 
 	place      *connlimit.Conn  // kept once hello was said
@@ -70,7 +70,7 @@ type session struct {
 	doubted    bool             // that is known: it was not heard of since
 	goodbye    bool             // the client has said that it does not come back
 	hasGivenUp bool             // the client's close frame says that the connection has failed
-	isOrderly  bool             // the client has sent a normal close frame, and has not given up
+	isMoving   bool             // it says that the client continues on another connection
 	lastLarge  uint8            // its last large message had less than 2 to the power of so many bytes
 	owed       owed
 	liveness   liveness
@@ -105,10 +105,9 @@ func (s *session) serve(ctx context.Context, dialect clientapi.Dialect) {
 		}
 		return s.afterControl()
 	})
-	s.ws.SetCloseHandler(func(status int, reason string) error {
-		isNormal := status == websocket.CloseNormalClosure || status == websocket.CloseNoStatusReceived
+	s.ws.SetCloseHandler(func(_ int, reason string) error {
 		s.hasGivenUp = reason == protocol.GivenUp
-		s.isOrderly = isNormal && !s.hasGivenUp
+		s.isMoving = reason == protocol.Moving
 		return nil
 	})
 	s.raw.late, s.raw.renew = s.late, s.renew
@@ -135,6 +134,7 @@ func (s *session) read() bool {
 	if err == nil {
 		s.inMessage, s.stale = true, true
 		s.liveness.message = s.liveness.answered.Load()
+		s.lease.noteActivity()
 		err = s.message(s.ctx, kind, r)
 	}
 	if err != nil {
@@ -179,6 +179,7 @@ func (s *session) park() bool {
 // the next frame, and an error would end the connection; so the goroutine of a session
 // that is parked ends here. The library has done with the frame, and holds no lock.
 func (s *session) afterControl() error {
+	s.lease.noteActivity()
 	s.alive()
 	if s.park() {
 		runtime.Goexit()
@@ -193,8 +194,8 @@ func (s *session) end() {
 	case <-s.ctx.Done():
 	}
 	s.outbox.finish(ending{reason: "lost"}) // if it had not ended: it was cut off
-	if s.isLost() {
-		s.abandonVelocities(s.outbox.ended().reason)
+	if !s.outlastsConnection() {
+		s.endLease()
 	}
 	s.raw.Close()
 	<-s.outbox.done

@@ -43,11 +43,16 @@ func (t *tickets) next(m protocol.Command) expiry.Ticket {
 		p = *session
 	}
 	p.Connection, p.Number = t.id, t.last.Add(1)
-	issued := time.Now()
-	if micro := m.Issued * 1e6; micro != 0 && micro < float64(t.clock.MicroAt(issued)) {
-		issued = t.clock.Time(int64(max(micro, 0)))
+	return expiry.Ticket{Issued: t.issueTime(m.Issued), Position: p}
+}
+
+// issueTime returns when a message that has just been read was issued, given its field issued.
+func (t *tickets) issueTime(seconds float64) time.Time {
+	now := time.Now()
+	if micro := seconds * 1e6; micro != 0 && micro < float64(t.clock.MicroAt(now)) {
+		return t.clock.Time(int64(max(micro, 0)))
 	}
-	return expiry.Ticket{Issued: issued, Position: p}
+	return now
 }
 
 // withClock adds the clock to a welcome or heartbeat, if the client asked for it.
@@ -73,6 +78,7 @@ func (t *tickets) withClock(message any) any {
 func (s *session) sender(ctx context.Context) sender.Sender {
 	from := sender.From(ctx)
 	from.ID, from.Name = cmp.Or(from.ID, s.tickets.id), cmp.Or(s.client, from.Name, s.remoteAddr)
+	from.Program = s.lease.program
 	if shown := s.credential.Load(); shown != nil {
 		from.Token = shown.grant.Token
 	}

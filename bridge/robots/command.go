@@ -3,10 +3,11 @@ package robots
 import (
 	"context"
 	"fmt"
+	"time"
 
+	"callboard/bridge/drive/leases"
 	"callboard/bridge/drive/motion"
 	"callboard/bridge/drive/pilot"
-	"callboard/bridge/drive/sender"
 	"callboard/bridge/robots/layout"
 	"callboard/player"
 	"callboard/player/client"
@@ -48,9 +49,6 @@ func (r *Robots) Command(ctx context.Context, c protocol.Command) (any, error) {
 	if one == nil {
 		return nil, noRobot(c.Robot)
 	}
-	if from := sender.From(ctx); from.Abandons > 0 {
-		r.abandonRenamed(c.Robot, from)
-	}
 	if one.session.client == nil {
 		return nil, takesNoCommands(c.Robot)
 	}
@@ -67,6 +65,11 @@ func (r *Robots) Command(ctx context.Context, c protocol.Command) (any, error) {
 		return nil, nil
 	}
 	return one.do(ctx, c)
+}
+
+// RenewLease takes a renewal, and returns the program's velocities at this broker's robots.
+func (r *Robots) RenewLease(renewal leases.Renewal) []leases.Velocity {
+	return r.leases.Renew(time.Now(), renewal)
 }
 
 // Forward queues an encoded command or request for a robot, without blocking. h.Addr

@@ -149,6 +149,9 @@ func (r *robot) advance(now float64) {
 func (r *robot) notePause() {
 	if until := math.Float64bits(r.matching.Inputs().PausedUntil()); until != r.pausedUntil.Load() {
 		r.pausedUntil.Store(until)
+		if r.matching.Inputs().Paused() {
+			r.lastPausedAt.Store(r.session.owner.config.Clock.Micro())
+		}
 	}
 }
 

@@ -72,7 +72,7 @@ func (l *Local) Forward(connection, robot string, h player.Header, body any) (an
 	return l.byName[robot].Forward(l.now, connection, h, body)
 }
 
-// Release stops a robot's motions that a connection has forwarded. With devices, it stops only those.
+// Release stops a robot's motions that need a connection. With devices, it stops only those that were forwarded to them.
 func (l *Local) Release(connection, robot string, devices ...player.Addr) {
 	l.byName[robot].Release(l.now, connection, devices...)
 }

@@ -2,6 +2,7 @@ package robots
 
 import (
 	"slices"
+	"time"
 
 	"callboard/bridge/config"
 	"callboard/bridge/drive/ledger"
@@ -21,6 +22,7 @@ func (r *Robots) newPilot(one *robot, index int) *pilot.Pilot {
 		Server:     &s.commanded,
 		Simulation: s.simulationServer,
 		Orders:     &r.orders,
+		Leases:     &r.leases,
 		Ledger:     r.ledger,
 		Account:    ledger.Robot{Server: &s.configured, Index: index},
 		Active:     r.active.passed(),
@@ -83,6 +85,15 @@ func (r piloted) HasLimitRules() bool {
 	return slices.ContainsFunc(r.session.owner.rulebook.Load().rules, func(rule config.Rule) bool {
 		return rule.Restricts() && subscribe.MatchesAny(rule.Robots, r.name)
 	})
+}
+
+func (r piloted) IsSimulated() bool { return r.isSimulated.Load() }
+
+func (r piloted) LastPausedAt() time.Time {
+	if micro := r.lastPausedAt.Load(); micro != 0 {
+		return r.session.owner.config.Clock.Time(micro)
+	}
+	return time.Time{}
 }
 
 func (r piloted) Latching() (rules []string) {

@@ -42,8 +42,6 @@ type robot struct {
 	forgetting bool // forget has dropped an open ROS sensor, and the next session has yet to begin; guarded by the testing lock
 	forgotten  bool // its world does not miss it; guarded by the testing lock
 
-	formerNames []string // of its devices, before reloads; set before others see the robot
-
 	resetWatch concurrent.Pointer[resetWatch] // nil unless it is being reset
 	suspension suspension
 	oldStalls  []player.Addr // as a standby has them from the active
@@ -70,6 +68,8 @@ type robot struct {
 	topics      map[uint16]*player.Topic // by index; written with the testing lock and mu
 	namedTopics []string                 // see reviewTopics
 
+	isSimulated    atomic.Bool   // its server is an input.SimulatedServer
+	lastPausedAt   atomic.Int64  // µs, when it was last known to be paused; 0: never
 	pausedUntil    atomic.Uint64 // the bits of input.Record.PausedUntil
 	warnedOfClocks bool
 	clockWarning   clockWarning

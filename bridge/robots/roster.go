@@ -154,7 +154,7 @@ func (r *Robots) replaceLocked(ends func(*session) bool, servers []Server) error
 		isOwn := func(s *session) bool { return !s.configured.Fleet }
 		r.storeRecordsNow(slices.DeleteFunc(slices.Clone(gone), isOwn)) // another broker may read them next
 	}
-	all.passMotions(gone, added)
+	all.passStops(gone, added)
 	var removed []*robot
 	for _, s := range gone {
 		for _, one := range s.robots {

@@ -1,14 +1,10 @@
 package robots
 
-import (
-	"slices"
+import "slices"
 
-	"callboard/bridge/drive/sender"
-)
-
-// passMotions gives the motions of ended robots to the added robots that read their devices, under any
+// passStops gives the unconfirmed stops of ended robots to the added robots that read their devices, under any
 // name. If none does, the robot with the same name gets them, because only its address may have changed.
-func (all *roster) passMotions(gone, added []*session) {
+func (all *roster) passStops(gone, added []*session) {
 	candidates := map[string][]*robot{} // by address
 	for _, s := range added {
 		candidates[s.server.Address] = append(candidates[s.server.Address], s.robots...)
@@ -24,36 +20,16 @@ func (all *roster) passMotions(gone, added []*session) {
 				continue
 			}
 			hasInherited[atAddress[i]] = true
-			atAddress[i].inheritMotions(old)
+			atAddress[i].pilot.InheritStops(old.pilot)
 		}
 	}
 	for _, old := range unclaimed {
 		if next := all.byName[old.name]; next != nil && !hasInherited[next] {
-			next.inheritMotions(old)
+			next.pilot.InheritStops(old.pilot)
 		}
 	}
 }
 
 func (r *robot) hasDevicesOf(old *robot) bool {
 	return r.session.server.Address == old.session.server.Address && slices.Equal(r.patterns, old.patterns)
-}
-
-func (r *robot) inheritMotions(old *robot) {
-	r.pilot.InheritMotions(old.pilot)
-	r.formerNames = slices.Clone(old.formerNames)
-	if old.name != r.name && !slices.Contains(r.formerNames, old.name) {
-		r.formerNames = append(r.formerNames, old.name)
-	}
-}
-
-// abandonRenamed passes the release of a lost sender to the robots that had a name before a reload.
-// The sender's broker knows only the name to which the velocity was sent.
-func (r *Robots) abandonRenamed(name string, lost sender.Sender) {
-	for _, s := range r.now().players {
-		for _, one := range s.robots {
-			if slices.Contains(one.formerNames, name) {
-				one.pilot.Abandon(lost)
-			}
-		}
-	}
 }

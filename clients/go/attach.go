@@ -76,7 +76,7 @@ func (c *Client) attach(ctx context.Context, conn *connection, a *attempt, welco
 		}
 	}
 	c.end(conn, err)
-	if taken && isReplacement(err) {
+	if taken && (isReplacement(err) || errors.As(err, new(*repeatedHello))) {
 		conn.drain()
 	} else {
 		conn.close(protocol.GivenUp)
@@ -113,6 +113,8 @@ func (c *Client) begin(conn *connection, a *attempt) (tried uint64) {
 		hello.Published = append(slices.Sorted(maps.Values(c.publications.lastIDs)), completeMark)
 		hello.Publisher = c.keyPrefix
 	}
+	hello.Lease = c.lease.name
+	hello.Driving = c.lease.driving
 	tried = c.attachment
 	if tried > 0 && !c.config.Anonymous {
 		c.attachment++
@@ -206,10 +208,17 @@ func (c *Client) giveUp(conn *connection) {
 	}
 }
 
-// leave ends a connection for a reason of our own. Client.mu is held.
+// repeatedHello is why the client has left a connection that works.
+type repeatedHello struct{ error }
+
+func (e *repeatedHello) Unwrap() error { return e.error }
+
+// leave ends a connection for a reason of our own. Without a close frame, the broker would take the
+// program for killed, and stop its robots. Client.mu is held.
 func (n *connection) leave(why error) {
-	n.failed = fmt.Errorf("broker %s: %w", n.url, why)
-	n.socket.Close()
+	n.failed = &repeatedHello{fmt.Errorf("broker %s: %w", n.url, why)}
+	n.close(protocol.GivenUp)
+	n.retire()
 }
 
 // replace makes conn, which is welcome, the connection in use. mu is held.
@@ -275,6 +284,9 @@ func (c *Client) end(conn *connection, err error) {
 // farewell ends a connection on purpose: it waits a second at most for the
 // event that the program is handling, and another for the last words.
 func (c *Client) farewell(conn *connection) {
+	c.mu.Lock()
+	c.endLease(conn)
+	c.mu.Unlock()
 	wait(c.delivered, time.Second)
 	reason := ""
 	c.mu.Lock()

@@ -242,6 +242,7 @@ func (c *Client) transmit(k *call) {
 	m := k.message
 	if command, is := m.(Command); is {
 		m = c.conn.clock.date(command, k.issued)
+		c.lease.noteCommand(command)
 	}
 	if err := c.conn.send(m); err != nil {
 		k.fail(err)

@@ -72,6 +72,7 @@ type Client struct {
 	done       chan struct{} // closed when Run has ended
 
 	publications publications
+	lease        lease
 	lockstep     lockstep
 	saver        saver
 	unread       unread
@@ -114,6 +115,7 @@ func New(config Config) (*Client, error) {
 		asked:     map[string]*asked{},
 		askedByID: map[string]*asked{},
 		keyPrefix: randomKey(),
+		lease:     lease{name: randomKey()},
 		servers:   map[string]*Server{},
 		cancels:   map[string]time.Time{},
 		hands:     map[string]*Task{},
@@ -210,7 +212,7 @@ func (c *Client) Run(ctx context.Context) error {
 	return c.Err()
 }
 
-// Close ends a client made by Dial and waits for its goroutines. Not to be
+// Close ends a client made by Dial and its velocities, and waits for its goroutines. Not to be
 // called from Config.Handle.
 func (c *Client) Close() {
 	if c.cancel == nil {
@@ -324,6 +326,7 @@ func (c *Client) run(ctx context.Context, first func(error)) {
 		hearing.Go(func() { c.config.Heard(delivering, c.hear) })
 	}
 	hearing.Go(func() { c.watch(delivering) })
+	hearing.Go(func() { c.keepLease(delivering) })
 	err := c.stayAttached(ctx, first)
 	// What has come before a fatal end still belongs to the program.
 	c.queue.close()

@@ -66,7 +66,7 @@ type lane struct {
 type velocity struct {
 	index *int    // of its device
 	until float64 // the broker's deadline, if all extensions succeed
-	end   float64 // of the duration that the controller gave
+	end   float64 // of the duration that the controller gave, at real speed
 	why   string  // it is no longer extended
 }
 
@@ -101,9 +101,9 @@ func (d *drive) turn(batch []StepCommand, silent map[string]string) {
 		d.advance(d.lanes[c.Robot])
 	}
 	for _, l := range d.lanes {
-		if v := l.running; v != nil && l.awaited == nil && v.until < min(v.end, now+extendBelow) {
+		if v := l.running; v != nil && l.awaited == nil && v.until < now+extendBelow {
 			if v.why = cmp.Or(v.why, silent[l.robot]); v.why == "" {
-				v.until = min(v.end, now+velocityBound)
+				v.until = now + velocityBound
 				l.latest = &job{command: Command{Robot: l.robot, Index: v.index, Name: "extend"}, velocity: v, until: v.until}
 				d.send(l, l.latest)
 			}
@@ -152,8 +152,14 @@ func (d *drive) start(c Command, now float64) {
 		return
 	}
 	if speeds, lasts := splitVelocity(c); lasts > 0 {
-		v := &velocity{index: c.Index, until: now + min(lasts, velocityBound), end: now + lasts}
-		j.command.Args, j.command.Untimed, j.velocity, j.until = speeds, math.IsInf(lasts, 1), v, v.until
+		v := &velocity{index: c.Index, until: now + velocityBound, end: now + lasts}
+		j.command.Args = speeds
+		j.command.Untimed = true
+		if !math.IsInf(lasts, 1) {
+			j.command.EndsAfter = lasts
+		}
+		j.velocity = v
+		j.until = v.until
 		if l.running == nil {
 			l.confirmedUntil = 0
 		}
@@ -336,6 +342,9 @@ func (d *drive) request(j *job) (*request, error) {
 func (d *drive) succeeded(l *lane, j *job, result json.RawMessage) {
 	if c := j.command; (c.Name == "velocity" || c.Name == "stop") && c.Index == nil && l.latest == j {
 		l.goal = false
+	}
+	if l.running == j.velocity && len(result) > 0 && protocol.IsFinished(result) {
+		l.running = nil
 	}
 	if j.velocity != nil && l.running != nil {
 		d.confirm(l, j)

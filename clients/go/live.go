@@ -52,6 +52,7 @@ func (l *live) step(ctx context.Context) (*Step, error) {
 	if l.cancel == nil {
 		reading, cancel := context.WithCancel(ctx)
 		l.cancel = cancel
+		l.setRunning(true)
 		l.reader.Go(func() { l.read(reading) })
 	}
 	l.client.mu.Lock()
@@ -111,6 +112,13 @@ func (l *live) leave() {
 	l.cancel = nil
 	l.reader.Wait()
 	l.drive.halt()
+	l.setRunning(false)
+}
+
+func (l *live) setRunning(isRunning bool) {
+	l.client.mu.Lock()
+	defer l.client.mu.Unlock()
+	l.client.lease.inLoop = isRunning
 }
 
 // silent returns the robots whose readings have stopped, with the cause.

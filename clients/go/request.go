@@ -183,6 +183,7 @@ func (c *Client) finishRequest(id string, a answer) bool {
 	c.withdraw(&r.call)
 	r.unlisted = a.unlisted
 	r.answer <- a
+	c.warnOfResult(r.command(), a.result)
 	if a.err != nil {
 		c.noteFailure(&r.call, a.err)
 	}

@@ -371,7 +371,7 @@ func (r *roamer) stop() {
 	case r.ctx.Err() != nil:
 		c.farewell(conn)
 	default:
-		conn.finish()
+		conn.close("")
 		conn.socket.Close()
 	}
 	r.running.Wait()

@@ -21,6 +21,15 @@ const (
 	ReqPosition2DSpeedProf    uint8 = 9
 )
 
+// CmdPosition2DDuration is a subtype of Callboard's own, which only its simulator obeys.
+const CmdPosition2DDuration uint8 = 200
+
+// Position2DCmdDuration lets the simulator end a velocity at the exact step.
+type Position2DCmdDuration struct {
+	Seconds float64 // of simulated time; 0: until the running velocity would have ended
+	Extends uint8   // 1: it is for the running velocity; 0: for the sender's next one
+}
+
 // Position2DData is where the robot believes to be (odometry) and how fast it
 // goes, in its own frame.
 type Position2DData struct {
@@ -85,6 +94,7 @@ var position2DMessages = []entry{
 	{player.Command, CmdPosition2DPos, "POS", body[Position2DCmdPos]},
 	{player.Command, CmdPosition2DCar, "CAR", body[Position2DCmdCar]},
 	{player.Command, CmdPosition2DVelHead, "VEL_HEAD", body[Position2DCmdVelHead]},
+	{player.Command, CmdPosition2DDuration, "DURATION", body[Position2DCmdDuration]},
 	{player.Request, ReqPosition2DGetGeom, "GET_GEOM", body[Position2DGeom]},
 	{player.Request, ReqPosition2DMotorPower, "MOTOR_POWER", body[Position2DPowerConfig]},
 	{player.Request, ReqPosition2DVelocityMode, "VELOCITY_MODE", body[struct{ Value uint32 }]},

@@ -14,6 +14,7 @@ type positionEndpoint struct {
 	*binding
 	state      iface.Position2DData
 	correction player.Transform
+	announced  *announcedDuration // nil: none
 }
 
 // publish sends the reported pose, the velocity as commanded after its bounds,
@@ -61,12 +62,16 @@ func (e *positionEndpoint) handle(c *server.Call) {
 	}
 }
 
-// command passes a command on. It holds until the next one.
+// command passes a command on. It holds until the next one, unless it has a duration.
 func (e *positionEndpoint) command(c *server.Call) {
 	p := e.model.Position()
 	switch cmd := c.Payload.(type) {
 	case *iface.Position2DCmdVel:
-		p.SetVelocity(cmd.Vel.Px, cmd.Vel.Py, cmd.Vel.Pa)
+		e.takeVelocity(c.Client(), cmd.Vel)
+		return
+	case *iface.Position2DCmdDuration:
+		e.takeDuration(c.Client(), cmd)
+		return
 	case *iface.Position2DCmdPos:
 		p.Goto(cmd.Pos.Px, cmd.Pos.Py, cmd.Pos.Pa)
 	case *iface.Position2DCmdCar:

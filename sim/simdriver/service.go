@@ -77,7 +77,7 @@ var services = map[player.Interface]service{
 	player.InterfacePosition2D: {
 		make:     func(b *binding) endpoint { return &positionEndpoint{binding: b} },
 		serves:   func(m *worldfile.Model) bool { return m.Position != nil },
-		commands: []uint8{iface.CmdPosition2DVel, iface.CmdPosition2DPos, iface.CmdPosition2DCar},
+		commands: []uint8{iface.CmdPosition2DVel, iface.CmdPosition2DPos, iface.CmdPosition2DCar, iface.CmdPosition2DDuration},
 		requests: []uint8{iface.ReqPosition2DGetGeom, iface.ReqPosition2DMotorPower, iface.ReqPosition2DPositionMode,
 			iface.ReqPosition2DSetOdom, iface.ReqPosition2DResetOdom},
 	},

@@ -74,6 +74,7 @@ type Simulation struct {
 	guides    []*guide
 	paused    bool
 	errands   []errand // steps that are owed while paused
+	timed     map[*sim.Model]*timedVelocity
 
 	mu        sync.Mutex
 	running   bool
@@ -103,6 +104,7 @@ func New(cfg Config) (*Simulation, error) {
 		most:      map[player.Interface]int{},
 		paused:    cfg.Paused,
 		instances: map[*standIn]*guide{},
+		timed:     map[*sim.Model]*timedVelocity{},
 		served:    make([][]*binding, len(cfg.World.Models())),
 	}
 	if s.log == nil {
@@ -228,6 +230,7 @@ func (s *Simulation) step() {
 	}
 	s.filterScans(s.world.Seconds())
 	s.publish(s.world.Seconds())
+	s.countDown()
 }
 
 // publish sends what is due: what goes to one server in one go, so that no
@@ -252,6 +255,7 @@ func (s *Simulation) publish(now float64) {
 
 // commanded notes that a client has taken a robot over.
 func (s *Simulation) commanded(m *sim.Model) {
+	delete(s.timed, m)
 	if s.wanderers != nil {
 		s.wanderers.Pause(m, s.world.Time()+s.cfg.Idle)
 	}

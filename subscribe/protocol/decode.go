@@ -41,7 +41,7 @@ func DecodeUTF8(data []byte) (any, *Invalid) {
 	return m, nil
 }
 
-var clientOps = []string{OpHello, OpSubscribe, OpUpdate, OpUnsubscribe, OpAck, OpCommand, OpList, OpServe, OpUnserve, OpRequest, OpCancel, OpDone, OpPublish}
+var clientOps = []string{OpHello, OpSubscribe, OpUpdate, OpUnsubscribe, OpAck, OpCommand, OpList, OpServe, OpUnserve, OpRequest, OpCancel, OpDone, OpPublish, OpRenew}
 
 // message decodes the object by its op.
 func (o *object) message() (any, *Invalid) {
@@ -62,7 +62,7 @@ func (o *object) message() (any, *Invalid) {
 			"window": pointer(&m.Window, count), "linger": count(&m.Linger), "away": pointer(&m.Away, texts),
 			"seen": counts(&m.Seen), "tasks": texts(&m.Tasks), "term": count(&m.Term), "standby": truth(&m.Standby),
 			"clock": truth(&m.Clock), "announce": truth(&m.Announce), "blind": truth(&m.Blind), "belief": pointer(&m.Belief, belief),
-			"published": texts(&m.Published), "publisher": text(&m.Publisher),
+			"published": texts(&m.Published), "publisher": text(&m.Publisher), "lease": text(&m.Lease), "driving": texts(&m.Driving),
 		})
 	case OpSubscribe:
 		m := &Subscribe{Op: op}
@@ -88,7 +88,11 @@ func (o *object) message() (any, *Invalid) {
 			"id": text(&m.ID), "robot": text(&m.Robot), "interface": text(&m.Interface), "index": pointer(&m.Index, index),
 			"name": text(&m.Name), "args": values(&m.Args), "ttl": number(&m.TTL), "key": text(&m.Key), "issued": number(&m.Issued),
 			"untimed": truth(&m.Untimed), "reason": text(&m.Reason), "label": text(&m.Label),
+			"detach": truth(&m.Detach), "ends_after": number(&m.EndsAfter),
 		})
+	case OpRenew:
+		m := &Renew{Op: op}
+		return m, o.take(false, fields{"issued": number(&m.Issued), "end": truth(&m.End)})
 	case OpStep:
 		return nil, &Invalid{Code: BadMessage, Field: "op", Message: `"step" works only in a controller; start this program with callboard run WORLD --controller COMMAND`}
 	case OpPublish:
@@ -123,6 +127,9 @@ func check(m any) *Invalid {
 	case *Hello:
 		if len(m.Client) > MaxID {
 			return &Invalid{Code: BadMessage, Field: "client", Message: fmt.Sprintf("%d bytes; the limit is %d", len(m.Client), MaxID)}
+		}
+		if len(m.Lease) > MaxID {
+			return &Invalid{Code: BadMessage, Field: "lease", Message: fmt.Sprintf("%d bytes; the limit is %d", len(m.Lease), MaxID)}
 		}
 		for n := range m.Subscriptions {
 			if i := validID(m.Subscriptions[n].ID); i != nil {

@@ -43,6 +43,12 @@ func Operation(m any) string {
 		return OpBlind
 	case *Goal:
 		return OpGoal
+	case *Renew:
+		return OpRenew
+	case *Driving:
+		return OpDriving
+	case *Interrupted:
+		return OpInterrupted
 	case *Seen:
 		return OpSeen
 	case *Reply:

@@ -2,9 +2,11 @@ package protocol
 
 import "encoding/json"
 
-// Limited is the result of a velocity that rules reduced. Other velocities have no result.
+// Limited is the result of a velocity that rules reduced, or that the base may not follow. Other
+// velocities have no result.
 type Limited struct {
-	LimitedBy []string `json:"limited_by"` // names of rules
+	LimitedBy []string `json:"limited_by,omitempty"` // names of rules
+	Warnings  []string `json:"warnings,omitempty"`
 }
 
 // LimitedBy returns the rules that reduced a command, given its result in any form that a

@@ -61,7 +61,7 @@ const (
 const Goodbye = "goodbye"
 
 // GivenUp is the reason of a close frame by which a client says that its program has not asked for
-// the close. Its plain velocities end, as if the connection were lost. A browser cannot omit the frame.
+// the close. The client may lack the last messages, and keeps its lease.
 const GivenUp = "lost"
 
 // Code says what kind of error it is; programs decide by it.
@@ -167,6 +167,11 @@ type Hello struct {
 	// Publisher is their scope.
 	Published []string `json:"published,omitempty"`
 	Publisher string   `json:"publisher,omitempty"`
+	// Lease names the lease of the program's velocities, on all its connections. Only a Renew or a
+	// command then renews it. "": the lease is this connection's.
+	Lease string `json:"lease,omitempty"`
+	// Driving repeats the last Driving of an earlier connection. nil: the program has sent no leased velocity.
+	Driving []string `json:"driving,omitzero"`
 }
 
 // Subscribe asks for notifications.
@@ -220,9 +225,13 @@ type Command struct {
 	// Issued is when the command was issued, in s by the connection's clock. TTL and a
 	// velocity's duration count from then. Client libraries set it. 0: on arrival.
 	Issued float64 `json:"issued,omitempty"`
-	// Untimed says that a velocity's duration only guards against its sender's failure. The
-	// robot's command timeout then applies too, as if it had none.
+	// Detach lets a velocity continue after its program has ended.
+	Detach bool `json:"detach,omitempty"`
+	// Untimed says that a velocity's duration only guards against its sender's failure. It then
+	// counts real time, and the robot's command timeout applies too.
 	Untimed bool `json:"untimed,omitempty"`
+	// EndsAfter gives an untimed velocity a duration, in s of the robot's time. 0: none.
+	EndsAfter float64 `json:"ends_after,omitempty"`
 	// Reason makes a hold a lock-out: it refuses take, and a release must name the robot or repeat the pattern.
 	Reason string `json:"reason,omitempty"`
 	// Label marks a hold. A release with a label ends only the holds that have it.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"callboard/bridge/clientapi"
+	"callboard/bridge/drive/leases"
 	"callboard/bridge/node"
 	"callboard/subscribe/protocol"
 )
@@ -331,6 +332,16 @@ func (g *Gate) Accept(ctx context.Context, grant clientapi.Grant, m protocol.Com
 		return ctx
 	}
 	return n.Accept(ctx, grant, m)
+}
+
+// RenewLease does nothing at a shut gate.
+func (g *Gate) RenewLease(ctx context.Context, renewal leases.Renewal, robots []string, report func([]leases.Velocity)) {
+	g.mu.Lock()
+	n := g.node
+	g.mu.Unlock()
+	if n != nil {
+		n.RenewLease(ctx, renewal, robots, report)
+	}
 }
 
 func (g *Gate) List(ctx context.Context, what string, grant clientapi.Grant) (any, error) {

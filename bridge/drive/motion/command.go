@@ -33,13 +33,13 @@ const (
 // Command is a message for the robot. Its times are on the clock passed to Next.
 type Command struct {
 	From     sender.Sender
-	Number   uint64 // among the commands of its sender
 	Kind     Kind
 	Device   player.Addr
 	Scope    Scope     // of a Stop
 	Expires  time.Time // it never starts at or after this time
-	Until    time.Time // end of the motion; zero: none
-	Untimed  bool      // of a Velocity: the command timeout applies although it has an Until
+	Until    time.Time // end of the motion in real time; zero: none
+	Untimed  bool      // of a Velocity: Until is a watchdog, so without a Duration the command timeout applies
+	Detached bool      // of a Velocity: it needs no lease
 	Awaited  bool      // the sender's later commands wait until Sent is called
 	Streamed bool      // its sender expects no reply, and it does not survive a disconnect
 	Twist    Twist     // of a Velocity; after Submit, the machine lowers it
@@ -48,6 +48,9 @@ type Command struct {
 	MovesArm bool      // of kind Other: only a hold or the limit of a latching rule refuses it
 	Disables bool      // of kind Other: it switches the motors off
 	Yields   bool      // it is rejected while a command that does not yield is in control
+	// Duration ends a Velocity by the robot's time; 0: none. On a real robot it counts from Issued.
+	Duration time.Duration
+	Issued   time.Time
 	// Route, if set, fills in Device and reports whether the device is
 	// reachable. An error rejects the command. It must not block.
 	Route   func() (bool, error)
@@ -55,7 +58,6 @@ type Command struct {
 	Arm     *ArmMotion // with MovesArm, what there is to stop afterwards; nil: nothing
 
 	started  bool
-	plain    bool // it is a velocity to which its sender gave no duration
 	guided   bool // it is a goal for a guide
 	released bool // its sender left while it was queued
 	resumed  bool // it is the copy of a paused goal
@@ -63,6 +65,10 @@ type Command struct {
 
 	repeated   bool // it is a velocity that lasts only while the machine repeats it
 	awaitsRest bool // it is a stop that is answered once it is confirmed
+
+	isUnrecorded bool // it starts although its stop could not be recorded
+	isFinished   bool // its Duration has ended it
+	countdown    countdown
 
 	startedAt time.Time
 	latest    time.Time // when the command timeout ends it; zero: none applies
@@ -87,8 +93,11 @@ func (c *Command) Guided() bool { return c.guided }
 
 // bounded reports whether c is a motion that must end with a stop. A guide's goal is one,
 // because a guide that is closed leaves its base with the last velocity.
-func (c *Command) bounded() bool {
-	return c != nil && c.moves() && (c.From.Tied || !c.Until.IsZero() || c.guided || c.repeated)
+func (c *Command) bounded() bool { return c.hasOwnBound() || c.NeedsProgram() }
+
+// hasOwnBound reports whether c would be bounded without the lease of its program.
+func (c *Command) hasOwnBound() bool {
+	return c != nil && c.moves() && (c.From.Tied || !c.Until.IsZero() || c.Duration > 0 || c.guided || c.repeated)
 }
 
 // Reason is the cause of an automatic stop.
@@ -99,6 +108,8 @@ const (
 	Deadline   Reason = "deadline"
 	Timeout    Reason = "command_timeout"
 	Disconnect Reason = "disconnect"
+	Lapsed     Reason = "lease"   // the program was not heard of in time
+	Silence    Reason = "silence" // a simulator's readings have stopped
 	Reconnect  Reason = "reconnect"
 	Takeover   Reason = "takeover"
 	Shutdown   Reason = "shutdown"
@@ -123,7 +134,7 @@ var (
 // Op is an operation that the machine asks its caller to perform.
 type Op uint8
 
-// The operations. The caller finishes Fence, Halt, HaltArms, PinJoint, Reduce, Resend, and Send of a command that is
+// The operations. The caller finishes Fence, Halt, HaltArms, PinJoint, Reduce, Retime, Resend, and Send of a command that is
 // not Awaited, before it calls Next again. The others may run in the background. Recall, Park and
 // the Send of a guided goal each cancel the previous one of them and wait for its end.
 const (
@@ -133,6 +144,7 @@ const (
 	Send               // write Command, then call Sent
 	Halt               // write a stop for Device, then call Halted
 	Reduce             // write Command again with Twist, then call Reduced
+	Retime             // write Timing for Device, then call Retimed
 	Confirm            // make a round trip to the Player server, then call Confirmed
 	Record             // store Owed durably, then call Recorded
 	Recall             // end the goals of Devices, stop the guides and the base, then call Recalled
@@ -157,6 +169,7 @@ type Action struct {
 	Owed     bool
 	Holds    holds.List
 	At       time.Time
+	Timing   *Timing // what a Send, Reduce or Retime must first tell the simulator; nil: nothing
 
 	*Reduction // of a Reduce, or of a Send whose velocity is reduced; else nil
 }

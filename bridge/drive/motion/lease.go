@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"callboard/bridge/drive/sender"
-	"callboard/player"
 )
 
 // maxPreempted bounds the senders that can still learn that their goal was replaced.
@@ -32,19 +31,6 @@ func (m *Machine) Renew(now time.Time, from sender.Sender) sender.LeaseState {
 		return sender.Replaced
 	}
 	return sender.Lapsed
-}
-
-// Extend moves the deadline of a sender's running velocity, which keeps any reduction, but
-// not past a command timeout that applies to it. It reports false, and changes nothing, if
-// that velocity has ended or has no deadline.
-func (m *Machine) Extend(now time.Time, id string, a player.Addr, until time.Time) bool {
-	for _, d := range m.devices {
-		if c := d.motion; d.addr == a && c != nil && c.Kind == Velocity && c.From.ID == id && d.due == "" && !c.released && now.Before(c.Until) {
-			c.endAt(until)
-			return true
-		}
-	}
-	return false
 }
 
 // goalOf returns the running or paused goal of a sender, or nil.

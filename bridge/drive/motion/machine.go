@@ -65,6 +65,10 @@ type Machine struct {
 	Resetter string
 	// SilentSince returns when the connected server stopped reading, or zero. nil: it never does.
 	SilentSince func() time.Time
+	// LeaseEnd returns when a program's lease ends, or zero if the program has ended. nil: all have.
+	LeaseEnd func(program string) time.Time
+	// Simulation reports false unless the robot is simulated. nil: it is real.
+	Simulation func() (Simulation, bool)
 
 	queue   []*Command
 	awaited []*Command // sent and not yet answered
@@ -80,8 +84,10 @@ type Machine struct {
 	repetition
 	arms      arms
 	diary     diary
-	preempted []string        // senders whose leased goals were replaced, oldest first
-	abandoned []sender.Sender // the releases of lost senders, oldest first
+	preempted []string // senders whose leased goals were replaced, oldest first
+
+	commander    sender.Sender // of the latest motion or stop that has begun to act
+	velocityEnds []velocityEnd // the latest of each sender, oldest first
 
 	connected, inherited, ending bool
 	recording, confirming        bool
@@ -147,19 +153,9 @@ func (d *device) doubt(why Reason) {
 
 // Submit queues a command. Each command gets exactly one Reply.
 func (m *Machine) Submit(now time.Time, c *Command) {
-	if c.From.Abandons > 0 {
-		m.Abandon(c.From)
-		m.reply(c, nil) // the stop stays due while the robot is away
-		return
-	}
 	if c.From.Release {
 		m.Release(c.From.ID, Disconnect)
 		m.awaitStops(c)
-		return
-	}
-	c.plain = c.Kind == Velocity && c.Until.IsZero()
-	if m.isAbandoned(c) {
-		m.reply(c, ErrAbandoned)
 		return
 	}
 	m.expireTake(now)
@@ -174,7 +170,7 @@ func (m *Machine) Submit(now time.Time, c *Command) {
 			m.diary.ended = Ending{At: now, Reason: Requested}
 		}
 	}
-	if c.Kind == Velocity && (c.Until.IsZero() || c.Untimed) && m.CommandTimeout > 0 {
+	if c.Kind == Velocity && c.Duration == 0 && (c.Until.IsZero() || c.Untimed) && m.CommandTimeout > 0 {
 		c.latest = now.Add(m.CommandTimeout)
 		c.endAt(c.Until)
 	}
@@ -186,6 +182,9 @@ func (m *Machine) Submit(now time.Time, c *Command) {
 		m.forgetEnds(c.From.ID)
 	}
 	c.Expires = earlier(c.Expires, c.Until)
+	if c.Duration > 0 {
+		c.Expires = earlier(c.Expires, c.Issued.Add(c.Duration))
+	}
 	if len(m.queue) >= backlog && c.Streamed && (c.Kind == Velocity || c.Kind == Stop) {
 		m.reject(ErrReplaced, func(o *Command) bool { return o.Kind == Velocity && o.From == c.From && o.Device == c.Device })
 	}
@@ -310,6 +309,7 @@ func (m *Machine) Halted(now time.Time, a Action, err error) {
 func (m *Machine) Confirmed(now time.Time, err error) {
 	m.confirming = false
 	m.arms.noteConfirmation(now, err)
+	m.confirmTimings() // also after an error, so that the velocity still ends
 	if m.progress == stopCovered {
 		m.progress = stopConfirmed
 		if err != nil {
@@ -340,7 +340,10 @@ func (m *Machine) Recorded(now time.Time, owed bool, err error) {
 		m.answerHeld(nil)
 	case owed:
 		m.paused = nil
-		m.reject(fmt.Errorf("its stop could not be recorded: %w", err), (*Command).bounded)
+		m.reject(fmt.Errorf("its stop could not be recorded: %w", err), (*Command).hasOwnBound)
+		for _, c := range m.queue {
+			c.isUnrecorded = true
+		}
 	default:
 		m.settleAt = now.Add(settleRetry)
 	}

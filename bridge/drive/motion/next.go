@@ -11,7 +11,7 @@ import (
 // Next returns the next action. Actions that write only ever come from Fenced.
 func (m *Machine) Next(now time.Time) Action {
 	a := m.choose(now)
-	if a.Op == Send || a.Op == Halt || a.Op == HaltArms || a.Op == PinJoint || a.Op == Reduce || a.Op == Resend || a.Op == Record || a.Op == Recall || a.Op == Park {
+	if a.Op == Send || a.Op == Halt || a.Op == HaltArms || a.Op == PinJoint || a.Op == Reduce || a.Op == Retime || a.Op == Resend || a.Op == Record || a.Op == Recall || a.Op == Park {
 		return Action{Op: Fence}
 	}
 	return m.begin(now, a)
@@ -68,6 +68,7 @@ func (m *Machine) expire(now time.Time) {
 		m.reject(ErrEnded, func(c *Command) bool { return c.moves() || c.Opaque && isLimited || c.MovesArm && m.hasLatches() })
 	}
 	m.reject(ErrExpired, func(c *Command) bool { return !now.Before(c.Expires) })
+	m.reject(ErrProgramEnded, func(c *Command) bool { return m.leaseFault(now, c) == Disconnect })
 	m.reject(ErrReplaced, func(c *Command) bool { return c.From.Amend && !m.goalOf(now, c.From.ID).leased() })
 	m.answerStops(ErrNotAtRest, func(c *Command) bool { return c.awaitsRest && !now.Before(c.Expires) })
 	m.answerStops(ErrExpired, func(c *Command) bool { return !now.Before(c.Expires) })
@@ -82,16 +83,7 @@ func (m *Machine) expire(now time.Time) {
 		}
 	}
 	for _, d := range m.devices {
-		switch c := d.motion; {
-		case c == nil || d.due != "":
-		case c.released:
-			d.due = Disconnect
-		case c.Until.IsZero() || now.Before(c.Until) || c.leased() && slices.Contains(m.awaited, c):
-		case c.timeout:
-			d.due = Timeout
-		default:
-			d.due = Deadline
-		}
+		m.expireMotion(now, d)
 	}
 	m.stopUnreadMotions()
 	m.active = true
@@ -111,6 +103,9 @@ func (m *Machine) work(now time.Time) Action {
 	}
 	if a, due := m.reduction(now); due {
 		return a
+	}
+	if d := m.deviceWithTiming(timingDue); d != nil && !now.Before(m.haltAt) {
+		return Action{Op: Retime, Device: d.addr, Command: d.motion, Timing: &Timing{Duration: d.motion.Duration, IsExtension: true}}
 	}
 	if why := m.recallDue(); why != "" && !m.recalling && !now.Before(m.recallAt) {
 		return Action{Op: Recall, Reason: why}
@@ -137,6 +132,8 @@ func (m *Machine) work(now time.Time) Action {
 		return a
 	}
 	switch {
+	case !m.confirming && m.deviceWithTiming(timingSent) != nil:
+		return Action{Op: Confirm}
 	case now.Before(m.settleAt):
 	case !m.confirming && !m.recalling && slices.ContainsFunc(m.devices, (*device).unconfirmed):
 		return Action{Op: Confirm}
@@ -179,7 +176,7 @@ func (m *Machine) runnable(now time.Time) *Command {
 			blocked[c.From.ID] = blocked[c.From.ID] || c.Opaque || c.MovesArm // a stop replaces only a known motion
 			continue
 		}
-		if m.awaitsReset(c) {
+		if m.awaitsReset(c) || m.leaseFault(now, c) != "" {
 			blocked[c.From.ID] = blocked[c.From.ID] || c.Opaque || c.MovesArm
 			continue
 		}
@@ -199,8 +196,12 @@ func (m *Machine) runnable(now time.Time) *Command {
 
 // prepare returns the Send of c, or an action that must precede it.
 func (m *Machine) prepare(now time.Time, c *Command) Action {
-	if c.bounded() && m.record != set {
+	mayLackRecord := c.isUnrecorded && !c.hasOwnBound()
+	if c.bounded() && m.record != set && !mayLackRecord {
 		return Action{Op: Record, Owed: true}
+	}
+	if c.Kind != Other {
+		m.commander = c.From
 	}
 	if c.moves() {
 		if a, needed := m.clearWay(now, c); needed {
@@ -218,8 +219,14 @@ func (m *Machine) begin(now time.Time, a Action) Action {
 	case Send:
 		m.start(now, a.Command)
 		a.Reduction = m.admit(a.Command)
+		a.Timing = m.startCountdown(now, a.Command)
 	case Reduce:
 		m.device(a.Device).reducing = false
+		if simulation, _ := m.simulation(); simulation.TakesTiming && a.Command.Duration > 0 {
+			a.Timing = &Timing{}
+		}
+	case Retime:
+		a.Command.countdown.timing = timingSent
 	case Resend:
 		m.resendAt = now.Add(m.Repeat)
 	case Halt:
@@ -237,6 +244,7 @@ func (m *Machine) begin(now time.Time, a Action) Action {
 		m.unparked, m.parking = false, true
 	case Confirm:
 		m.confirming = true
+		m.coverTimings()
 		m.arms.change(partStopSent, partStopCovered)
 		if m.awaitsRoundTrip() {
 			m.progress = stopCovered
@@ -309,6 +317,7 @@ func (m *Machine) replace(now time.Time, a player.Addr, c *Command) *device {
 	if d.exposed {
 		m.clearAt = now.Add(idle)
 	}
+	m.noteVelocityEnd(d)
 	before := *d
 	*d = device{addr: a, motion: c, neutral: c == nil || c.Kind == Goal, exposed: d.exposed || c.bounded(), guided: d.guided, certain: true}
 	m.noteReplacement(now, d, before)
@@ -343,7 +352,11 @@ func (m *Machine) wake(now time.Time) (at time.Time) {
 	}
 	for _, d := range m.devices {
 		if d.motion != nil {
-			consider(d.motion.Until)
+			end, _ := m.durationEnd(d.motion)
+			consider(d.motion.Until, end)
+		}
+		if d.motion.NeedsProgram() {
+			consider(m.leaseEnd(d.motion))
 		}
 	}
 	if m.held != nil {

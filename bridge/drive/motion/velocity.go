@@ -15,6 +15,11 @@ type Twist struct {
 	Angular [3]float64 // rad/s: roll, pitch, yaw
 }
 
+// IsOnlySideways reports whether v moves a base sideways, and in no other way.
+func (v Twist) IsOnlySideways() bool {
+	return v.Linear[1] != 0 && v == Twist{Linear: [3]float64{1: v.Linear[1]}}
+}
+
 // Steering says whether a Twist shows the rate at which the robot turns.
 type Steering uint8
 

@@ -3,11 +3,11 @@ package pilot
 import (
 	"context"
 	"log/slog"
-	"sync/atomic"
 	"time"
 
 	"callboard/bridge/config"
 	"callboard/bridge/drive/holds"
+	"callboard/bridge/drive/leases"
 	"callboard/bridge/drive/ledger"
 	"callboard/bridge/drive/planners"
 	"callboard/internal/clock"
@@ -26,6 +26,7 @@ type Config struct {
 	Simulation func() (*Server, uint16)
 
 	Orders  *holds.Book
+	Leases  *leases.Table
 	Ledger  *ledger.Ledger
 	Account ledger.Robot    // the robot in the ledger
 	Active  <-chan struct{} // closed once the broker is not a standby
@@ -54,6 +55,9 @@ type Robot interface {
 	// HasLimitRules are called under the pilot's lock.
 	HasDoubtfulModel() bool
 	HasLimitRules() bool
+	// IsSimulated and LastPausedAt describe the robot's time. They are called under the pilot's lock.
+	IsSimulated() bool
+	LastPausedAt() time.Time // zero: it was never known to be paused
 	// Latching returns the latching rules whose conditions are true.
 	Latching() []string
 
@@ -75,8 +79,6 @@ type Server struct {
 	Outcomes   *planners.Outcomes // of its planners' goals
 	// SilentSince returns when a Stage that may be paused stopped answering, or zero. Default: zero.
 	SilentSince func() time.Time
-
-	warnedOfClock atomic.Bool
 }
 
 // Connection is the part of a client.Client that a pilot uses.

@@ -7,6 +7,7 @@ import (
 	"callboard/bridge/drive/motion"
 	"callboard/bridge/drive/planners"
 	"callboard/bridge/robots/layout"
+	"callboard/internal/wake"
 	"callboard/player"
 	"callboard/player/client"
 	"callboard/player/iface"
@@ -43,6 +44,7 @@ func (p *Pilot) Connected(devices []player.Addr, simulated bool) {
 		repeatStop = wanderGuard
 	}
 	base := p.base()
+	p.clock.restart()
 	p.Opened(base)
 	guides := p.guides.Load().Addrs()
 	p.update(func(m *motion.Machine) {
@@ -64,6 +66,7 @@ func (p *Pilot) Opened(a player.Addr) {
 		return
 	}
 	base := p.base()
+	p.clock.setBase(base)
 	if power := p.config.Settings.MotorPower; power != nil && *power && a == base {
 		p.wantPower.Store(true)
 	}
@@ -84,7 +87,13 @@ func (p *Pilot) ObserveGuide(a player.Addr, payload any) {
 
 // ObservePosition takes a position2d reading, and warns if the device does not move as commanded.
 func (p *Pilot) ObservePosition(h player.Header, state *iface.Position2DData) {
-	p.warnOfFastClock(h)
+	if p.isSimulated() {
+		p.clock.observe(h)
+	}
+	if p.isCounting.Load() {
+		wake.Signal(p.wake)
+	}
+	p.sideways.observe(state)
 	if hint := p.watch.observe(h, state); hint != "" {
 		p.config.RobotLog.Warn("robot is commanded but does not move", "robot", p.name, "hint", hint)
 	}

@@ -25,6 +25,9 @@ func (p *Pilot) Forward(ctx context.Context, h player.Header, body []byte, answe
 	if h.Interf == player.InterfacePlanner && h.Type == player.Request && h.Subtype == iface.ReqPlannerGetWaypoints {
 		answer = p.hideEndedPath(answer)
 	}
+	if h.Interf == player.InterfacePosition2D && h.Type == player.Command && h.Subtype == iface.CmdPosition2DDuration {
+		return nil // it could be applied to another sender's velocity; the broker that has sent it also sends the stop
+	}
 	t := &task{subtype: h.Subtype, size: forwardOverhead + len(body)}
 	c := &motion.Command{From: sender.From(ctx), Device: layout.Bare(h.Addr), Expires: time.Now().Add(defaultTTL), Streamed: true, Payload: t}
 	body, err := p.inspect(c, h, body)

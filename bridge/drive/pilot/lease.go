@@ -4,8 +4,10 @@ import (
 	"context"
 	"time"
 
+	"callboard/bridge/drive/leases"
 	"callboard/bridge/drive/motion"
 	"callboard/bridge/drive/sender"
+	"callboard/internal/wake"
 	"callboard/subscribe/protocol"
 )
 
@@ -26,3 +28,15 @@ func (p *Pilot) renew(ctx context.Context) (any, error) {
 	})
 	return r, nil
 }
+
+// VelocityOf implements leases.Robot.
+func (p *Pilot) VelocityOf(program string) (v leases.Velocity, isKnown bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	v.Robot = p.name
+	v.IsRunning, v.Interruption, isKnown = p.machine.VelocityOf(program)
+	return v, isKnown
+}
+
+// ReviewLeases implements leases.Robot.
+func (p *Pilot) ReviewLeases() { wake.Signal(p.wake) }

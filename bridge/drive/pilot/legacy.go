@@ -7,7 +7,6 @@ import (
 	"callboard/bridge/drive/holds"
 	"callboard/bridge/drive/ledger"
 	"callboard/bridge/drive/motion"
-	"callboard/bridge/drive/sender"
 )
 
 // inherit passes on the stop and the holds that an earlier broker or pilot left.
@@ -27,19 +26,14 @@ func (p *Pilot) inherit() {
 // instead: see Legacy.
 func (p *Pilot) Succeed(old *Pilot) { p.motorsOff.Store(old.motorsOff.Load()) }
 
-// InheritMotions takes over the plain velocities and unconfirmed stops of the ended pilot of its devices.
-func (p *Pilot) InheritMotions(old *Pilot) {
-	if p.drive != nil || old.drive != nil { // each velocity of a Drive is bounded
+// InheritStops takes over the unconfirmed stops of the ended pilot of its devices.
+func (p *Pilot) InheritStops(old *Pilot) {
+	if p.drive != nil || old.drive != nil { // each stop of a Drive has a record
 		return
 	}
 	old.mu.Lock()
 	defer old.mu.Unlock()
 	p.update(func(m *motion.Machine) { m.Succeed(&old.machine) })
-}
-
-// Abandon ends the plain velocities of a lost sender, without blocking.
-func (p *Pilot) Abandon(lost sender.Sender) {
-	p.update(func(m *motion.Machine) { m.Abandon(lost) })
 }
 
 // Legacy returns what the ledger must pass on. Call it after Run has returned.

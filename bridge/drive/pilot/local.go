@@ -2,6 +2,7 @@ package pilot
 
 import (
 	"errors"
+	"math"
 	"time"
 
 	"callboard/bridge/config"
@@ -29,6 +30,7 @@ type Local struct {
 	book        holds.Book
 	due         time.Time // when the machine next has work; zero: never
 	submittedAt time.Time // of the latest command
+	departed    string    // the connection that Release is ending
 
 	wheels   []player.Addr          // the obstacle avoiders, then the base
 	disabled map[player.Addr]bool   // planners that recall has disabled
@@ -56,6 +58,7 @@ func NewLocal(settings config.Robot, devices []*player.Device, handle func(h pla
 		r.wheels = append(r.wheels, layout.Bare(base.Addr))
 	}
 	r.machine.HoldClock = func() float64 { return r.submittedAt.Sub(instant(0)).Seconds() }
+	r.machine.LeaseEnd = r.leaseEnd
 	r.machine.Connected(moving)
 	r.machine.AtRest()
 	return r
@@ -63,6 +66,14 @@ func NewLocal(settings config.Robot, devices []*player.Device, handle func(h pla
 
 // instant returns a simulated time in the form that machines take.
 func instant(at time.Duration) time.Time { return time.Unix(0, int64(at)) }
+
+// leaseEnd is motion.Machine.LeaseEnd. A lease lasts as long as its connection, however slow the program is.
+func (r *Local) leaseEnd(connection string) time.Time {
+	if connection == r.departed {
+		return time.Time{}
+	}
+	return instant(math.MaxInt64)
+}
 
 // Advance sends the automatic stops that are due.
 func (r *Local) Advance(to time.Duration) {
@@ -95,7 +106,7 @@ func (r *Local) PausedBy() []string {
 // latching rules whose conditions are true.
 func (r *Local) Command(at time.Duration, connection string, m protocol.Command, latching func(robot string) []string) (any, error) {
 	now := instant(at)
-	o, err := newOrder(now, sender.Sender{ID: connection}, m, r.settings.Model, r.limits)
+	o, err := newOrder(now, now, sender.Sender{ID: connection, Program: connection}, m, r.settings.Model, r.limits)
 	if err != nil {
 		return nil, err
 	}
@@ -113,7 +124,12 @@ func (r *Local) Command(at time.Duration, connection string, m protocol.Command,
 	}
 	if o.extends() {
 		defer r.run(now) // finds the new deadline
-		return nil, o.extend(now, &r.machine, index)
+		return o.extend(now, &r.machine, index)
+	}
+	if o.switchesMotorsOff() { // the simulator would drive on
+		if _, err := r.Command(at, connection, stopFor(m), latching); err != nil {
+			return nil, err
+		}
 	}
 	o.Device = player.Addr{Interf: o.known.interf, Index: uint16(index)}
 	h := player.Header{Addr: o.Device, Type: player.Command, Subtype: o.subtype}

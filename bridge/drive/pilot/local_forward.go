@@ -43,8 +43,11 @@ func (r *Local) Forward(at time.Duration, connection string, h player.Header, bo
 	return answer, err
 }
 
-// Release stops the motions that a connection has forwarded. With devices, it stops only those.
+// Release stops the motions that need a connection. With devices, it stops only those that were forwarded to them.
 func (r *Local) Release(at time.Duration, connection string, devices ...player.Addr) {
+	if len(devices) == 0 {
+		r.departed = connection
+	}
 	r.machine.Release(connection, motion.Disconnect, devices...)
 	r.run(instant(at))
 }

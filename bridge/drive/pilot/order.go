@@ -9,6 +9,7 @@ import (
 	"callboard/bridge/drive/motion"
 	"callboard/bridge/drive/sender"
 	"callboard/player"
+	"callboard/player/iface"
 	"callboard/subscribe/protocol"
 )
 
@@ -21,13 +22,15 @@ type order struct {
 	ttl   time.Duration
 	name  string // of the robot, or for a simulation command of its model
 
+	extension time.Duration // of an extend
+
 	subtype      uint8
 	body, answer any
 }
 
-// newOrder checks a command that arrives at the time now. model is the robot's name in
-// a simulation, if that differs.
-func newOrder(now time.Time, from sender.Sender, m protocol.Command, model string, l limits) (*order, error) {
+// newOrder checks a command that arrives at the time now, and was issued then or earlier. model is
+// the robot's name in a simulation, if that differs.
+func newOrder(now, issued time.Time, from sender.Sender, m protocol.Command, model string, l limits) (*order, error) {
 	known, args, err := lookup(m)
 	if err != nil {
 		return nil, err
@@ -40,6 +43,7 @@ func newOrder(now time.Time, from sender.Sender, m protocol.Command, model strin
 	}
 	o := &order{known: known, index: m.Index, ttl: cmp.Or(duration(m.TTL), defaultTTL), name: m.Robot}
 	o.From, o.Awaited, o.Expires = from, known.request, now.Add(o.ttl)
+	o.Issued = issued
 	if known.interf == player.InterfaceSimulation {
 		o.name = cmp.Or(model, m.Robot)
 	}
@@ -50,7 +54,7 @@ func newOrder(now time.Time, from sender.Sender, m protocol.Command, model strin
 		return o, nil
 	}
 	if o.extends() {
-		o.Until = now.Add(duration(args[0]))
+		o.extension = duration(args[0])
 		return o, nil
 	}
 	o.subtype, o.body, o.answer = known.build(o.name, args)
@@ -58,8 +62,8 @@ func newOrder(now time.Time, from sender.Sender, m protocol.Command, model strin
 		return nil, fail(protocol.BadMessage, "command %s: %v", known.name, err)
 	}
 	characterize(&o.Command, o.body)
-	if lasts := known.lasts(args); lasts > 0 && o.Kind == motion.Velocity {
-		o.Until, o.Untimed = now.Add(duration(lasts)), m.Untimed
+	if err := o.setDuration(m, known.lasts(args)); err != nil {
+		return nil, err
 	}
 	switch {
 	case known.name == "stop" && m.Index == nil:
@@ -68,6 +72,31 @@ func newOrder(now time.Time, from sender.Sender, m protocol.Command, model strin
 		o.Scope = motion.Device
 	}
 	return o, nil
+}
+
+// setDuration applies the options of a velocity, whose last argument has some seconds, or 0 for none.
+func (o *order) setDuration(m protocol.Command, seconds float64) error {
+	isWatchdog := seconds > 0 && (m.Untimed || o.From.Tied)
+	if m.EndsAfter != 0 && !(isWatchdog && m.EndsAfter > 0 && m.EndsAfter <= longestTTL.Seconds()) {
+		return fail(protocol.BadMessage, "ends_after is %v; expected more than 0 and at most %v s, in an untimed velocity with four arguments", m.EndsAfter, longestTTL.Seconds())
+	}
+	if o.Kind != motion.Velocity {
+		return nil
+	}
+	o.Detached = m.Detach
+	o.Duration = duration(seconds)
+	if isWatchdog {
+		o.Until = o.Issued.Add(duration(seconds))
+		o.Untimed = m.Untimed
+		o.Duration = duration(m.EndsAfter)
+	}
+	return nil
+}
+
+// switchesMotorsOff reports whether the order is motor_power off.
+func (o *order) switchesMotorsOff() bool {
+	power, is := o.body.(*iface.Position2DPowerConfig)
+	return is && power.State == 0
 }
 
 // target returns the index of the device that a command is for: the index asked for,
@@ -109,15 +138,15 @@ func (o *order) result(t *task, answer any) any {
 		return o.known.result(answer)
 	case t.pausedBy != nil:
 		return protocol.Paused{PausedBy: t.pausedBy}
-	case t.limitedBy != nil:
-		return protocol.Limited{LimitedBy: t.limitedBy}
+	case t.limitedBy != nil || t.warnings != nil:
+		return protocol.Limited{LimitedBy: t.limitedBy, Warnings: t.warnings}
 	}
 	return nil
 }
 
 // Lifetime checks a command, but not against a robot's limits, and returns how long it may wait.
 func Lifetime(m protocol.Command) (time.Duration, error) {
-	o, err := newOrder(time.Time{}, sender.Sender{}, m, "", limits{})
+	o, err := newOrder(time.Time{}, time.Time{}, sender.Sender{}, m, "", limits{})
 	if err != nil {
 		return 0, err
 	}

@@ -43,7 +43,9 @@ type Pilot struct {
 	motorsOff atomic.Bool // a client switched the motors off
 	wantPower atomic.Bool // the base was opened, and motor_power is configured
 
-	clockSpeed       clockSpeed
+	clock            simulationClock
+	isCounting       atomic.Bool // the machine needs each reading of the base
+	sideways         sidewaysWatch
 	armReadings      armReadings
 	armClocks        armClocks
 	hasBrakingJoints atomic.Bool // the machine needs each reading of an actarray
@@ -85,6 +87,9 @@ func New(c Config) *Pilot {
 	p.ForgetGuides()
 	p.machine.HoldClock = p.now
 	p.machine.SilentSince = c.Server.silentSince
+	p.machine.LeaseEnd = c.Leases.End
+	p.machine.Simulation = p.simulationState
+	p.sideways.shown = make(chan struct{})
 	p.machine.HasLimitRules = c.Robot.HasLimitRules
 	if p.drive != nil {
 		p.machine.Repeat = driveRepeat
@@ -219,6 +224,7 @@ func (p *Pilot) next(ctx context.Context) motion.Action {
 	if p.machine.ArmsChanged() {
 		p.robot.ArmsChanged()
 	}
+	p.isCounting.Store(p.machine.CountsSimulatedTime())
 	p.hasBrakingJoints.Store(p.machine.HasBrakingJoints())
 	p.pause.follow(&p.machine, p.server.Outcomes)
 	return a
@@ -255,9 +261,9 @@ func (p *Pilot) perform(ctx context.Context, a motion.Action) {
 		case a.Command.Resumed():
 			p.resend(ctx, a)
 		case a.Command.Awaited:
-			p.goSend(a)
+			p.goSend(ctx, a)
 		default:
-			p.send(a)
+			p.send(ctx, a)
 		}
 	case motion.Recall:
 		p.recall(ctx, a)
@@ -271,6 +277,8 @@ func (p *Pilot) perform(ctx context.Context, a motion.Action) {
 		p.pinJoint(a.Parts[0], a.Position)
 	case motion.Reduce:
 		p.reduce(ctx, a)
+	case motion.Retime:
+		p.retime(ctx, a)
 	case motion.Resend:
 		p.repeat(a)
 	case motion.Confirm:
@@ -288,7 +296,7 @@ func (p *Pilot) perform(ctx context.Context, a motion.Action) {
 }
 
 // goSend is apart from perform, so that only this action moves to the heap.
-func (p *Pilot) goSend(a motion.Action) { p.running.Go(func() { p.send(a) }) }
+func (p *Pilot) goSend(ctx context.Context, a motion.Action) { p.running.Go(func() { p.send(ctx, a) }) }
 
 func (p *Pilot) reply(a motion.Action) {
 	t := a.Command.Payload.(*task)
@@ -304,23 +312,21 @@ func (p *Pilot) reply(a motion.Action) {
 	t.done(a.Err)
 }
 
-func (p *Pilot) send(a motion.Action) {
+func (p *Pilot) send(ctx context.Context, a motion.Action) {
 	c, t := a.Command, a.Command.Payload.(*task)
 	if power, ok := t.body.(*iface.Position2DPowerConfig); ok && c.From != configured {
 		p.motorsOff.Store(power.State == 0)
 	}
 	body := t.bodyFor(a)
 	t.limitedBy = a.Rules()
-	err := t.send(body)
+	err := p.writeTiming(ctx, a)
+	if err == nil {
+		err = t.send(body)
+	}
 	if err == nil && c.Kind != motion.Other {
 		p.wrote(a, t.subtype, body)
 	}
-	p.update(func(m *motion.Machine) {
-		if err == nil && c.Kind == motion.Velocity && !c.Until.IsZero() {
-			p.noteTimedMotion(c.Device)
-		}
-		m.Sent(time.Now(), c, err)
-	})
+	p.update(func(m *motion.Machine) { m.Sent(time.Now(), c, err) })
 }
 
 func (p *Pilot) halt(ctx context.Context, a motion.Action) {

@@ -1,11 +1,13 @@
 package pilot
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
 
 	"callboard/bridge/drive/expiry"
+	"callboard/bridge/drive/leases"
 	"callboard/bridge/drive/motion"
 	"callboard/bridge/drive/sender"
 	"callboard/player"
@@ -30,7 +32,8 @@ func (p *Pilot) Do(ctx context.Context, m protocol.Command) (any, error) {
 	if m.Name == sender.Renew && sender.From(ctx).Lease > 0 {
 		return p.renew(ctx)
 	}
-	o, err := newOrder(time.Now(), sender.From(ctx), m, p.config.Settings.Model, p.limits)
+	now := time.Now()
+	o, err := newOrder(now, cmp.Or(expiry.From(ctx).Issued, now), sender.From(ctx), m, p.config.Settings.Model, p.limits)
 	if err != nil {
 		return nil, err
 	}
@@ -38,15 +41,23 @@ func (p *Pilot) Do(ctx context.Context, m protocol.Command) (any, error) {
 		return nil, err
 	}
 	if o.extends() {
-		return nil, p.extend(o)
+		return p.extend(o)
 	}
 	ctx, cancel := context.WithDeadline(ctx, o.Expires)
 	defer cancel()
 	if o.changesHold() {
 		return p.changeHold(ctx, o, m)
 	}
+	if o.switchesMotorsOff() && p.isSimulated() { // a simulator would drive on
+		if _, err := p.Do(ctx, stopFor(m)); err != nil {
+			return nil, err
+		}
+	}
+	if o.NeedsProgram() {
+		p.config.Leases.Add(now, leases.Renewal{Program: o.From.Program, Connection: o.From.ID, At: o.Issued}, p.name, p)
+	}
 	c, known := &call{order: o, ctx: ctx}, o.known
-	c.Number = expiry.From(ctx).Position.Number
+	isOnlySideways := o.Twist.IsOnlySideways() // a limit may change the Twist later
 	c.Route = func() (bool, error) { return p.route(c) }
 	c.Expires, _ = ctx.Deadline()
 	t := &task{body: c.body, subtype: c.subtype, deadline: c.Expires, send: func(body any) error {
@@ -61,7 +72,15 @@ func (p *Pilot) Do(ctx context.Context, m protocol.Command) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	if isOnlySideways && !p.sideways.isShown(ctx) {
+		t.warnings = []string{sidewaysHint}
+	}
 	return o.result(t, c.answer), nil
+}
+
+// stopFor returns the stop for the device of another command.
+func stopFor(m protocol.Command) protocol.Command {
+	return protocol.Command{Robot: m.Robot, Name: "stop", Index: m.Index, TTL: m.TTL}
 }
 
 // confirms reports whether a command is answered only once the server has read it. That
@@ -203,6 +222,8 @@ func (p *Pilot) expired(c *call) error {
 		return fail(protocol.Unavailable, "%s: its broker has just started, and is still asking its neighbours for holds; the command %s waited %v and was dropped", name, c.known.name, c.ttl)
 	case p.machine.Resetter != "" && c.Kind != motion.Stop:
 		return fail(protocol.Unavailable, "%s is being reset; the command %s waited %v and was dropped", name, c.known.name, c.ttl)
+	case p.robot.IsUp() && c.NeedsProgram() && !time.Now().Before(p.config.Leases.End(c.From.Program)):
+		return fail(protocol.Unavailable, "%s: its broker has not heard of the program for 3 s; the command %s waited %v and was dropped", name, c.known.name, c.ttl)
 	case !p.robot.IsUp():
 		return fail(protocol.Unavailable, "%s is away; the command %s waited %v and was dropped", name, c.known.name, c.ttl)
 	case c.server != nil && !c.server.IsUp():

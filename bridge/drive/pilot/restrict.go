@@ -28,7 +28,10 @@ func (p *Pilot) reduce(ctx context.Context, a motion.Action) {
 	defer cancel()
 	t := a.Command.Payload.(*task)
 	body := t.bodyFor(a)
-	err := p.write(ctx, a.Device, t.subtype, body)
+	err := p.writeTiming(ctx, a)
+	if err == nil {
+		err = p.write(ctx, a.Device, t.subtype, body)
+	}
 	if err == nil {
 		p.wrote(a, t.subtype, body)
 	} else {

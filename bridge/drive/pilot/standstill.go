@@ -28,6 +28,8 @@ type standstill struct {
 	since  float64
 	stamps view.Stamps // of the device, since seen was set
 	warned bool        // since the robot last moved
+
+	isOnlySideways bool // the velocity that is expected
 }
 
 // expect notes the last command sent to a device; nil is a stop.
@@ -39,6 +41,8 @@ func (s *standstill) expect(a player.Addr, body any) {
 		s.seen, s.device, s.goal = s.seen && s.device == a, a, &to.Pos
 	} else if max(norm(d.linear), norm(d.angular)) >= visibleRate {
 		s.seen, s.device, s.goal = s.seen && s.device == a, a, nil
+		velocity, isVelocity := body.(*iface.Position2DCmdVel)
+		s.isOnlySideways = isVelocity && velocity.Vel == iface.Pose2D{Py: velocity.Vel.Py}
 	} else if s.device == a {
 		s.device = player.Addr{}
 	}
@@ -62,6 +66,9 @@ func (s *standstill) observe(h player.Header, state *iface.Position2DData) (hint
 		s.seen, s.pose, s.since = true, state.Pos, now
 	case !s.warned && now-s.since >= standstillTime:
 		s.warned = true
+		if s.goal == nil && s.isOnlySideways && state.Stall == 0 {
+			return sidewaysHint
+		}
 		if s.cause != "" {
 			return s.cause
 		}

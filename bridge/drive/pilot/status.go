@@ -15,7 +15,7 @@ type Driver struct {
 	Name    string  `json:"name"`            // of the sender; "" if it is anonymous
 	Command string  `json:"command"`         // "velocity", "goto" or "goal"
 	Until   float64 `json:"until,omitempty"` // s, Unix; 0: it has no deadline
-	Tied    bool    `json:"tied,omitempty"`  // it stops when the sender disconnects
+	Tied    bool    `json:"tied,omitempty"`  // it stops when its program ends
 	// LimitedBy names the rules that have reduced the velocity; nil: none. The pointer keeps
 	// Driver comparable.
 	LimitedBy *[]string `json:"limited_by,omitempty"`
@@ -32,7 +32,7 @@ func (p *Pilot) Driver() *Driver {
 	if c == nil {
 		return nil
 	}
-	d := &Driver{Name: c.From.Name, Command: "velocity", Tied: c.From.Tied}
+	d := &Driver{Name: c.From.Name, Command: "velocity", Tied: c.From.Tied || c.NeedsProgram()}
 	if c.Device.Interf == player.InterfacePlanner {
 		d.Command = "goal"
 	} else if c.Kind == motion.Goal {
@@ -44,8 +44,8 @@ func (p *Pilot) Driver() *Driver {
 	if pausedBy != nil {
 		d.PausedBy = &pausedBy
 	}
-	if !c.Until.IsZero() {
-		d.Until = p.now() + time.Until(c.Until).Seconds()
+	if end := p.machine.EndOf(time.Now(), c); !end.IsZero() {
+		d.Until = p.now() + time.Until(end).Seconds()
 	}
 	return d
 }

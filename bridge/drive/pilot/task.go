@@ -12,5 +12,6 @@ type task struct {
 	done     func(error)
 
 	limitedBy []string // the rules that reduced it before it was sent
+	warnings  []string // for its sender
 	pausedBy  []string // the rules that had paused it when it was answered
 }

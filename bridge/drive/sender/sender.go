@@ -17,9 +17,8 @@ type Sender struct {
 	Tied bool `json:"tied,omitempty"`
 	// Release marks a stop that ends only this sender's own tied motion.
 	Release bool `json:"release,omitempty"`
-	// Abandons, if set, makes a Release end the sender's velocities without a duration instead,
-	// up to its command with this number.
-	Abandons uint64 `json:"abandons,omitempty"`
+	// Program names the lease that the sender's velocities need. It is the same on all connections of one program.
+	Program string `json:"program,omitempty"`
 	// Lease, if set, is how long a goal lasts unless the command Renew extends it.
 	Lease time.Duration `json:"lease,omitempty"`
 	// Amend marks a goal that is sent only in place of this sender's own leased goal.

@@ -13,7 +13,7 @@ func (c *client) MayOvertake(message any) bool {
 	switch m := message.(type) {
 	case *protocol.Reply:
 		return !c.endings.has(m.ID)
-	case *protocol.Accepted, *protocol.Progress, *protocol.Goal:
+	case *protocol.Accepted, *protocol.Progress, *protocol.Goal, *protocol.Driving, *protocol.Interrupted:
 		return true
 	}
 	return false

@@ -69,6 +69,10 @@ func (f *Facts) endingReason() why.Reason {
 		cause = "of a hold"
 	case motion.Disconnect:
 		cause = "that client disconnected"
+	case motion.Lapsed:
+		cause = "that client was blocked or unreachable for 3 s"
+	case motion.Silence:
+		cause = "the simulator's readings stopped"
 	case motion.Reconnect:
 		cause = "the connection to the robot was lost"
 	case motion.Failure:
@@ -116,8 +120,8 @@ func (f *Facts) baseReasons() []why.Reason {
 		return known
 	case f.Base == nil:
 		return []why.Reason{{Code: why.Unknown, Message: "it has a command, but whether it follows that is not known"}}
-	case account.Kind == motion.Velocity && sent.Sideways != 0 && sent.Forward == 0 && sent.Turn == 0:
-		return []why.Reason{{Code: why.Sideways, Message: "it was sent only a sideways velocity, which most bases cannot follow", Remedy: "To turn, use the third value of velocity."}}
+	case account.Kind == motion.Velocity && account.Sent.IsOnlySideways():
+		return []why.Reason{{Code: why.Sideways, Message: why.SidewaysMessage, Remedy: why.SidewaysRemedy}}
 	case f.Live.Now.Sub(account.Since) < startTime:
 		return []why.Reason{{Code: why.Starting, Message: "it has only just been sent a command"}}
 	case account.Kind == motion.Goal:

@@ -60,6 +60,12 @@ type Reason struct {
 	Rule    string `json:"rule,omitempty"`
 }
 
+// The texts of a Reason with the code Sideways, which the sender and the log get too.
+const (
+	SidewaysMessage = "it was sent only a sideways velocity, which most bases cannot follow"
+	SidewaysRemedy  = "To turn, use the third value of velocity."
+)
+
 // Code identifies a kind of Reason.
 type Code string
 

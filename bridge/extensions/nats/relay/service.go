@@ -169,6 +169,7 @@ func (s *service) command(ctx context.Context, q micro.Request, robot string, wa
 		return nil, errBody("take is not available through a relay, because all its users share one connection; expected hold")
 	}
 	command.Robot = robot
+	command.Detach = command.Name == "velocity" // the relay cannot tell when the sender ends
 	if command.Key == "" {
 		command.Key = q.Headers().Get(headerKey)
 	}

@@ -45,6 +45,7 @@ func (n *nobody) Subscribe(_ context.Context, m protocol.Subscribe) error {
 }
 func (n *nobody) Update(context.Context, protocol.Update) error           { return nil }
 func (n *nobody) Unsubscribe(context.Context, protocol.Unsubscribe) error { return nil }
+func (n *nobody) Renew(protocol.Renew) error                              { return nil }
 func (n *nobody) Ack(context.Context, protocol.Ack) error                 { return nil }
 func (n *nobody) Command(_ context.Context, _ protocol.Command, answer clientapi.Answer) error {
 	answer(nil, nil)

@@ -254,6 +254,7 @@ func (n *nobody) Grant() clientapi.Grant                                        
 func (n *nobody) Subscribe(context.Context, protocol.Subscribe) error               { return nil }
 func (n *nobody) Update(context.Context, protocol.Update) error                     { return nil }
 func (n *nobody) Unsubscribe(context.Context, protocol.Unsubscribe) error           { return nil }
+func (n *nobody) Renew(protocol.Renew) error                                        { return nil }
 func (n *nobody) Ack(context.Context, protocol.Ack) error                           { return nil }
 func (n *nobody) Command(context.Context, protocol.Command, clientapi.Answer) error { return nil }
 func (n *nobody) List(context.Context, protocol.List, clientapi.Answer) error       { return nil }

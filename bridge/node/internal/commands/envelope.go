@@ -62,11 +62,12 @@ func (rt *Router) deliver(ctx context.Context, e *envelope) (any, error) {
 	}
 	return rt.order.run(ctx, e, func(ctx context.Context) (any, error) {
 		if limited {
-			age := time.Since(issued)
-			if age >= lifetime {
+			if time.Since(issued) >= lifetime {
 				return nil, e.dropped(errExpired.Error())
 			}
-			m.Args = m.After(age).Args // ctx enforces the ttl
+			ticket := e.Ticket
+			ticket.Issued = issued
+			ctx = expiry.With(ctx, ticket)
 		}
 		return rt.command(ctx, m)
 	})

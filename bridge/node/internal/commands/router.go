@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"callboard/bridge/clientapi"
+	"callboard/bridge/drive/leases"
 	"callboard/bridge/drive/reset"
 	"callboard/bridge/node/internal/listing"
 	"callboard/bridge/node/internal/peers"
@@ -36,6 +37,7 @@ type LocalRobots interface {
 	Reads(robot string) bool
 	Commandable() []string
 	Command(context.Context, protocol.Command) (any, error)
+	RenewLease(leases.Renewal) []leases.Velocity
 	Reset(ctx context.Context, step reset.Step, stop func(ctx context.Context, robot string) error) (reset.Report, error)
 }
 
@@ -51,11 +53,12 @@ type question struct {
 	peers.Scope
 }
 
-// New registers the questions "command" and "reset".
+// New registers the questions "command", "reset" and "lease".
 func New(c Config) *Router {
 	rt := &Router{Config: c}
 	peers.Handle(c.Network, "command", rt.answer)
 	peers.Handle(c.Network, "reset", rt.answerReset)
+	peers.Handle(c.Network, "lease", rt.answerRenewal)
 	return rt
 }
 

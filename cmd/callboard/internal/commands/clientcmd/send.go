@@ -29,6 +29,7 @@ func Send(env *cmdutil.Env) cmdutil.Command {
 		About: `Sends a command to a robot through a broker and prints the result.
 For velocity, stop, hold, release and reset, ROBOT may be a pattern. The exit status
 is then 0 only if every matching robot confirmed and every broker was reachable.
+A velocity continues after send has exited, for its duration if it has one.
 If a goal is accepted as paused, send waits until it resumes or is cancelled.
 Velocities are in m/s and rad/s, poses in m and rad. Commands:
 ` + indent(strings.Join(robots.CommandNames(), "\n"), "  "),
@@ -68,6 +69,7 @@ Velocities are in m/s and rad/s, poses in m and rad. Commands:
 				Robot: args[0], Name: args[1], Args: commandArguments(args[2:]),
 				Interface: c.String("interface"), Index: index.Value, TTL: ttl.Value.Seconds(), Reason: c.String("reason"),
 			}
+			command.Detach = command.Name == "velocity"
 			if c.IsSet("reason") && (command.Name != protocol.CommandHold || strings.TrimSpace(command.Reason) == "") {
 				return cmdutil.Usagef("only hold takes --reason, and its text must not be empty")
 			}
@@ -157,16 +159,14 @@ func commandInTime(ctx context.Context, client *callboard.Client, command callbo
 func printCommandResult(env *cmdutil.Env, result json.RawMessage, asJSON bool) {
 	pausedBy := protocol.PausedBy(result)
 	held := protocol.NewRobotResult("", result, nil)
-	switch rules := protocol.LimitedBy(result); {
+	switch {
 	case asJSON && len(result) == 0:
 		fmt.Fprintln(env.Stdout, "null")
 	case asJSON:
 		fmt.Fprintln(env.Stdout, string(result))
-	case rules != nil:
-		fmt.Fprintln(env.Stdout, "ok, limited by rule", strings.Join(rules, ", "))
 	case pausedBy != nil:
 		fmt.Fprintln(env.Stdout, "ok, paused by rule", strings.Join(pausedBy, ", "))
-	case held.Warnings != nil || held.Released != nil || protocol.IsLockedOut(result):
+	case held.LimitedBy != nil || held.Warnings != nil || held.Released != nil || protocol.IsLockedOut(result):
 		fmt.Fprintln(env.Stdout, safetext.Line(describeSuccess(held)))
 	case len(result) == 0 || string(result) == "null":
 		fmt.Fprintln(env.Stdout, "ok")

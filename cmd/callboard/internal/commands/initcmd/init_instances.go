@@ -122,7 +122,7 @@ func describeInstances(env *cmdutil.Env, plan instances.Config, layout *instance
 		}
 	}
 	if slices.ContainsFunc(plan.Variants, func(v instances.Variant) bool { return !v.Source.HasWindow() }) {
-		env.Say(env.Stderr, "warning: Stage without a window (usegui 0) ignores real time, so timed motions drive too far; use usegui 1, and xvfb-run to hide the windows")
+		env.Say(env.Stderr, "warning: Stage without a window (usegui 0) ignores real time, so commands arrive many steps late; use usegui 1, and xvfb-run to hide the windows")
 	}
 }
 

@@ -129,7 +129,7 @@ trap 'stop $broker_processes; stop $instance_processes; wait' EXIT
 if [ -n "$player" ]; then
 	say "Starting the instances with player ($player), one each second, so that each has its own random seed."
 	if ! $all_windows; then
-		say "Stage without a window (usegui 0) ignores real time, so timed motions drive too far."
+		say "Stage without a window (usegui 0) ignores real time, so commands arrive many steps late."
 	fi
 	if $any_window && [ -z "${DISPLAY-}" ] && [ "$(uname)" != Darwin ]; then
 		say "Stage needs a display for its windows. Without one, use: xvfb-run $0, or: $0 sim"

@@ -37,7 +37,7 @@ driver
   plugin "stageplugin"
   provides [ "%d:simulation:0" ]
   worldfile "%s"
-  usegui 1 # 0 runs Stage without a window; it then ignores real time, so timed motions drive too far
+  usegui 1 # 0 runs Stage without a window; it then ignores real time, so commands arrive many steps late
 )
 
 # Each robot's devices are in the order of its models in the world file.

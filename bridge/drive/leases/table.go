@@ -1,0 +1,114 @@
+// Package leases knows until when the programs that drive a broker's robots count as present.
+// It reads no clock. See DESIGN.md.
+package leases
+
+import (
+	"maps"
+	"slices"
+	"sync"
+	"time"
+)
+
+const (
+	// Term is how long a lease outlasts the last sign of its program. It leaves 0.2 s for the stop.
+	Term = 3300 * time.Millisecond
+	// Interval is the time between two renewals by a program's broker.
+	Interval = 500 * time.Millisecond
+
+	memoryTime    = 10 * time.Minute // for which a program that returns learns how its velocities have ended
+	sweepInterval = time.Minute
+)
+
+// Renewal says that a program was present at some time.
+type Renewal struct {
+	Program    string    `json:"program"`
+	Connection string    `json:"connection"` // on which it has shown that
+	At         time.Time `json:"-"`
+	IsLast     bool      `json:"last,omitempty"` // the program has ended since
+}
+
+// Velocity describes a program's latest velocity for a robot.
+type Velocity struct {
+	Robot     string `json:"robot"`
+	IsRunning bool   `json:"running,omitempty"`
+	// Interruption is why it has ended, unless its duration or its program has ended it.
+	Interruption string `json:"interruption,omitempty"`
+}
+
+// Robot is the owner of one robot's motion. A Table calls it without a lock.
+type Robot interface {
+	// VelocityOf reports false if the robot knows of no velocity of the program.
+	VelocityOf(program string) (Velocity, bool)
+	// ReviewLeases makes the robot look at Table.End. It must not block.
+	ReviewLeases()
+}
+
+// Table has the leases at one broker. The zero value is empty. It is safe for concurrent use.
+type Table struct {
+	mu        sync.Mutex
+	byProgram map[string]*lease
+	sweptAt   time.Time
+}
+
+type lease struct {
+	latest Renewal
+	robots map[string]Robot // by name, those that were sent a velocity
+}
+
+// Add takes a velocity for a robot, which also shows that its program was present.
+func (t *Table) Add(now time.Time, r Renewal, name string, robot Robot) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.apply(now, r).robots[name] = robot
+}
+
+// Renew takes a renewal, and returns the program's velocities.
+func (t *Table) Renew(now time.Time, r Renewal) (all []Velocity) {
+	t.mu.Lock()
+	robots := slices.Collect(maps.Values(t.apply(now, r).robots))
+	t.mu.Unlock()
+	for _, robot := range robots {
+		if r.IsLast {
+			robot.ReviewLeases()
+		} else if v, isKnown := robot.VelocityOf(r.Program); isKnown {
+			all = append(all, v)
+		}
+	}
+	return all
+}
+
+// End returns when a program's lease ends unless it is renewed, or zero if the program has ended.
+func (t *Table) End(program string) time.Time {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	l := t.byProgram[program]
+	if l == nil || l.latest.IsLast {
+		return time.Time{}
+	}
+	return l.latest.At.Add(Term)
+}
+
+// apply requires t.mu.
+func (t *Table) apply(now time.Time, r Renewal) *lease {
+	if now.Sub(t.sweptAt) > sweepInterval {
+		t.sweptAt = now
+		maps.DeleteFunc(t.byProgram, func(_ string, l *lease) bool { return now.Sub(l.latest.At) > memoryTime })
+	}
+	if t.byProgram == nil {
+		t.byProgram = map[string]*lease{}
+	}
+	l := t.byProgram[r.Program]
+	switch {
+	case l == nil:
+		l = &lease{latest: r, robots: map[string]Robot{}}
+		t.byProgram[r.Program] = l
+	case r.Connection == l.latest.Connection:
+		l.latest.IsLast = l.latest.IsLast || r.IsLast
+		if r.At.After(l.latest.At) {
+			l.latest.At = r.At
+		}
+	case r.At.After(l.latest.At): // otherwise the program has left that connection
+		l.latest = r
+	}
+	return l
+}

@@ -1,0 +1,195 @@
+package push
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"callboard/bridge/drive/expiry"
+	"callboard/bridge/drive/leases"
+	"callboard/bridge/drive/sender"
+	"callboard/subscribe/protocol"
+)
+
+// leaseBroker is a broker whose robots need a lease to be renewed. That of a run is none.
+type leaseBroker interface {
+	RenewLease(ctx context.Context, renewal leases.Renewal, robots []string, report func([]leases.Velocity))
+}
+
+// lease is a session's part in the lease of its program; see bridge/drive/leases/DESIGN.md.
+type lease struct {
+	program string // set by hello
+	isNamed bool   // by the client, which renews it itself, also on other connections
+
+	isKept atomic.Bool // keepLease runs
+
+	mu        sync.Mutex
+	presentAt time.Time // the latest sign of the program
+	hasEnded  bool
+	driven    driven
+}
+
+// beginLease takes a hello. That is no sign of the program, because its client may give up this
+// connection before the welcome, and stay on its earlier one.
+func (s *session) beginLease(m protocol.Hello) {
+	l := &s.lease
+	l.program = s.tickets.id
+	if m.Lease == "" || !s.grant.Command {
+		return
+	}
+	l.isNamed = true
+	l.program = m.Lease + " " + s.grant.Token // so that no other token can renew it
+	if m.Driving != nil {
+		s.updateLease(time.Time{}, func(d *driven) { d.resume(time.Now(), m.Driving) })
+	}
+}
+
+// needsLease reports whether a command is a velocity that lasts only while its program is present.
+func needsLease(from sender.Sender, m protocol.Command) bool {
+	return m.Name == "velocity" && !m.Detach && !from.Tied && !expiry.MotionOf(from, m).Halts()
+}
+
+// noteCommand takes a command that has just been read.
+func (s *session) noteCommand(from sender.Sender, m protocol.Command, issued time.Time) {
+	if !needsLease(from, m) {
+		s.lease.notePresence(issued)
+		return
+	}
+	lifetime, _ := m.Lifetime()
+	s.updateLease(issued, func(d *driven) { d.seek(m.Robot, time.Now().Add(lifetime)) })
+}
+
+// noteAnswer takes the outcome of a command.
+func (s *session) noteAnswer(from sender.Sender, m protocol.Command, result any, err error) {
+	if needsLease(from, m) {
+		s.updateLease(time.Time{}, func(d *driven) { d.noteAnswer(time.Now(), m, result, err) })
+	}
+}
+
+// noteActivity takes any message or pong. It is a sign of the program unless the client has named its
+// lease, because a browser answers pings for a page that hangs.
+func (l *lease) noteActivity() {
+	if l.isKept.Load() && !l.isNamed {
+		l.notePresence(time.Now())
+	}
+}
+
+func (l *lease) notePresence(at time.Time) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if at.After(l.presentAt) {
+		l.presentAt = at
+	}
+}
+
+// Renew implements clientapi.Conn.
+func (s *session) Renew(m protocol.Renew) error {
+	if err := s.may(protocol.OpRenew, nil); err != nil {
+		return err
+	}
+	if m.End {
+		s.endLease()
+	} else {
+		s.updateLease(s.tickets.issueTime(m.Issued), func(*driven) {})
+	}
+	return nil
+}
+
+// updateLease notes a sign of the program and a change of its robots, and starts the renewals.
+func (s *session) updateLease(presentAt time.Time, change func(*driven)) {
+	broker, needsRenewals := s.server.config.Broker.(leaseBroker)
+	if !needsRenewals {
+		return
+	}
+	l := &s.lease
+	l.notePresence(presentAt)
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	change(&l.driven)
+	isNeeded := !l.driven.isEmpty() && !l.presentAt.IsZero() && !l.hasEnded && s.ctx.Err() == nil
+	if isNeeded && !l.isKept.Swap(true) {
+		s.server.running.Go(func() { s.keepLease(broker) })
+	}
+}
+
+// keepLease runs until the program drives no robot, or the session ends.
+func (s *session) keepLease(broker leaseBroker) {
+	ticker := time.NewTicker(leases.Interval)
+	defer ticker.Stop()
+	for s.renewLease(broker) {
+		if !s.lease.isNamed && !s.neverReads() {
+			s.outbox.ping()
+		}
+		select {
+		case <-ticker.C:
+		case <-s.ctx.Done():
+			return
+		}
+	}
+}
+
+// renewLease starts one renewal, and reports whether more are needed.
+func (s *session) renewLease(broker leaseBroker) bool {
+	l := &s.lease
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	askedAt := time.Now()
+	robots := l.driven.destinations(askedAt)
+	if len(robots) == 0 || l.hasEnded {
+		l.isKept.Store(false)
+		return false
+	}
+	renewal := s.renewal()
+	s.server.running.Go(func() {
+		broker.RenewLease(s.ctx, renewal, robots, func(all []leases.Velocity) {
+			s.reportVelocities(func(d *driven) []protocol.Interrupted { return d.takeReport(askedAt, all) })
+		})
+		s.reportVelocities(func(d *driven) []protocol.Interrupted { return d.dropUnconfirmed(askedAt) })
+	})
+	return true
+}
+
+// renewal requires lease.mu.
+func (s *session) renewal() leases.Renewal {
+	return leases.Renewal{Program: s.lease.program, Connection: s.tickets.id, At: s.lease.presentAt, IsLast: s.lease.hasEnded}
+}
+
+// reportVelocities applies news of the program's velocities, and passes them on to the client.
+func (s *session) reportVelocities(apply func(*driven) []protocol.Interrupted) {
+	l := &s.lease
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.hasEnded || s.ctx.Err() != nil {
+		return
+	}
+	for _, interrupted := range apply(&l.driven) {
+		s.outbox.Send(&interrupted)
+	}
+	if robots, hasChanged := l.driven.takeChange(); hasChanged && l.isNamed {
+		s.outbox.Send(&protocol.Driving{Robots: robots})
+	}
+}
+
+// outlastsConnection reports whether the program of an ended connection may renew its lease on another.
+func (s *session) outlastsConnection() bool {
+	reason := s.outbox.ended().reason
+	hasLeft := reason == "lost" || reason == byClient && !s.hasGivenUp && !s.isMoving
+	return s.lease.isNamed && !hasLeft
+}
+
+// endLease stops the program's velocities at once. If a broker misses that, the lease runs out there.
+func (s *session) endLease() {
+	l := &s.lease
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	robots := l.driven.destinations(time.Now())
+	l.driven = driven{}
+	l.hasEnded = true
+	if len(robots) == 0 || l.presentAt.IsZero() {
+		return
+	}
+	broker := s.server.config.Broker.(leaseBroker) // no other has robots in driven
+	renewal := s.renewal()
+	s.server.running.Go(func() { broker.RenewLease(s.server.sessionContext, renewal, robots, func([]leases.Velocity) {}) })
+}
