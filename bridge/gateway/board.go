@@ -10,13 +10,15 @@ import (
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/server"
+	"callboard/subscribe/protocol"
 )
 
 // boardAddr is the device through which programs subscribe to conditions.
 var boardAddr = player.Addr{Interf: player.InterfaceBlackboard}
 
 const (
-	boardGroup    = "callboard" // the group whose keys are conditions
+	boardGroup    = "callboard"       // the group whose keys are conditions
+	blindGroup    = "callboard.blind" // has the same keys; its entries say why they are blind
 	boardDriver   = "callboard"
 	maxConditions = 256 // of one program
 )
@@ -32,7 +34,8 @@ const (
 // that the key is becomes true.
 type board struct {
 	broker clientapi.Broker
-	robots []string // of the port; none: all
+	robots []string       // of the port; none: all
+	now    func() float64 // the port's time, in s
 	log    *slog.Logger
 
 	subscribers concurrent.Map // server.Client → *subscriber
@@ -44,13 +47,15 @@ type watched struct {
 	id       string
 	calls    []*server.Call // to be answered once the broker has taken it; nil: it has
 	taken    bool
-	renewing bool // taken on an earlier connection, and not yet on this one
-	blind    bool
+	renewing bool                   // taken on an earlier connection, and not yet on this one
 	latest   *iface.BlackboardEntry // nil: it was not true yet
+
+	blindCauses      []protocol.BlindCause // none: it is not blind
+	reportsBlindness bool                  // the program has subscribed to it in blindGroup
 }
 
-func newBoard(broker clientapi.Broker, robots []string, log *slog.Logger) *board {
-	return &board{broker: broker, robots: robots, log: log}
+func newBoard(broker clientapi.Broker, robots []string, now func() float64, log *slog.Logger) *board {
+	return &board{broker: broker, robots: robots, now: now, log: log}
 }
 
 // Devices lists the blackboard.
@@ -83,11 +88,19 @@ func (b *board) Handle(c *server.Call) {
 	}
 	s := b.subscriberOf(c.Client())
 	key := iface.GoString(entry.Key)
-	if group := iface.GoString(entry.Group); group != boardGroup {
-		s.logRefusal(key, fmt.Sprintf("the group is %.64q; expected %q", group, boardGroup))
+	switch group := iface.GoString(entry.Group); group {
+	case boardGroup:
+		s.handleCondition(key, c)
+	case blindGroup:
+		s.handleBlindness(key, c)
+	default:
+		s.logRefusal(key, fmt.Sprintf("the group is %.64q; expected %q or %q", group, boardGroup, blindGroup))
 		c.Nack(nil)
-		return
 	}
+}
+
+// handleCondition answers a request in boardGroup.
+func (s *subscriber) handleCondition(key string, c *server.Call) {
 	switch c.Header.Subtype {
 	case iface.ReqBlackboardSubscribeToKey:
 		s.subscribe(key, c)
@@ -97,9 +110,13 @@ func (b *board) Handle(c *server.Call) {
 	case iface.ReqBlackboardGetEntry:
 		c.Ack(s.entry(key))
 	default:
-		s.logRefusal(key, "blackboard:0 supports only subscribe_to_key, unsubscribe_from_key and get_entry")
-		c.Nack(nil)
+		s.refuseUnsupported(key, c)
 	}
+}
+
+func (s *subscriber) refuseUnsupported(key string, c *server.Call) {
+	s.logRefusal(key, "blackboard:0 supports only subscribe_to_key, unsubscribe_from_key and get_entry")
+	c.Nack(nil)
 }
 
 // entry is what a program is told of the condition: "" until it was true. mu is
@@ -108,11 +125,11 @@ func (w *watched) entry() *iface.BlackboardEntry {
 	if w.latest != nil {
 		return w.latest
 	}
-	return newEntry(w.key, "", 0)
+	return newEntry(boardGroup, w.key, "", 0)
 }
 
-func newEntry(key, text string, time float64) *iface.BlackboardEntry {
-	e := &iface.BlackboardEntry{Key: iface.CString(key), Group: iface.CString(boardGroup), Type: entryText, Subtype: entryTextString, Data: append([]byte(text), 0)}
+func newEntry(group, key, text string, time float64) *iface.BlackboardEntry {
+	e := &iface.BlackboardEntry{Key: iface.CString(key), Group: iface.CString(group), Type: entryText, Subtype: entryTextString, Data: append([]byte(text), 0)}
 	if time > 0 && time < math.MaxUint32 {
 		whole, rest := math.Modf(time)
 		e.TimestampSec, e.TimestampUsec = uint32(whole), uint32(min(math.Round(rest*1e6), 999_999))
@@ -129,7 +146,7 @@ func (b *board) subscriberOf(client server.Client) *subscriber {
 	if len(b.robots) == 1 {
 		log = log.With(slog.String("robot", b.robots[0]))
 	}
-	s := newSubscriber(b.broker, b.robots, client, log)
+	s := newSubscriber(b.broker, b.robots, b.now, client, log)
 	s.start()
 	b.subscribers.Store(client, s)
 	return s

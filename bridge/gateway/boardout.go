@@ -26,7 +26,7 @@ func (b outbox) Notify(n protocol.Notify, _ time.Time) {
 		if w == nil {
 			continue
 		}
-		w.latest = newEntry(w.key, update(&n, m), n.Time)
+		w.latest = newEntry(boardGroup, w.key, update(&n, m), n.Time)
 		if b.backlog.add() {
 			b.client.PublishEvent(boardAddr, iface.DataBlackboardUpdate, n.Time, w.latest, b.matchLeft)
 		} else {
@@ -94,7 +94,7 @@ func (b outbox) Send(m any) {
 			b.refuse(m.ID, m.Message)
 		}
 	case *protocol.Blind:
-		b.logBlindness(m)
+		b.recordBlindness(m)
 	case *protocol.Gap:
 		b.recordGap(m)
 	}
@@ -112,27 +112,6 @@ func (b outbox) logRunFailure(m *protocol.Error) bool {
 	}
 	b.log.Warn("the condition of a Player program has failed on a reading", slog.String("condition", w.key), slog.String("error", m.Message))
 	return true
-}
-
-func (b outbox) logBlindness(m *protocol.Blind) {
-	const maxNames = 10
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	for _, id := range m.IDs {
-		w := b.asked[id]
-		if w == nil {
-			continue
-		}
-		for _, cause := range m.Causes {
-			names := cause.Robots[:min(len(cause.Robots), maxNames)]
-			b.log.Warn("the condition of a Player program is blind", slog.String("condition", w.key),
-				slog.String("cause", cause.Message), slog.Any("robots", names), slog.Int("count", len(cause.Robots)))
-		}
-		if w.blind && len(m.Causes) == 0 {
-			b.log.Info("the condition of a Player program is no longer blind", slog.String("condition", w.key))
-		}
-		w.blind = len(m.Causes) > 0
-	}
 }
 
 // recordGap counts the notifications that the broker has lost. A gap without an end counts as one.

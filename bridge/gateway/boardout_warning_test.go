@@ -11,7 +11,7 @@ import (
 
 func TestWarningOfAProgramsConditionIsLogged(t *testing.T) {
 	var log strings.Builder
-	b := newSubscriber(nil, nil, server.Client{}, slog.New(slog.NewTextHandler(&log, nil)))
+	b := newSubscriber(nil, nil, nil, server.Client{}, slog.New(slog.NewTextHandler(&log, nil)))
 	b.asked["k1"] = &watched{}
 	b.asked["k1"].key = "position.yaw > 90"
 	outbox{b}.Send(&protocol.Subscribed{ID: "k1", Warning: "90 looks like degrees"})

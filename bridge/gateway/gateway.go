@@ -154,7 +154,7 @@ func (g *Gateway) newPort(on *lease, offset int, group []*robot) (_ *port, err e
 		if len(group) == 1 {
 			robots = []string{group[0].name}
 		}
-		drivers = append(drivers, newBoard(c.Broker, robots, g.log))
+		drivers = append(drivers, newBoard(c.Broker, robots, p.now, g.log))
 	}
 	p.server, err = server.New(server.Config{Listener: socket, Drivers: drivers, Clock: p.now, Probe: p.forwardProbe, Limit: g.limit, Logger: g.log, Layouts: g.config.Layouts, ReadPatience: readPatience})
 	if err != nil {

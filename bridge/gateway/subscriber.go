@@ -25,7 +25,8 @@ const ackRetry = 100 * time.Millisecond
 // that a slow one fills only its own inbox.
 type subscriber struct {
 	broker  clientapi.Broker
-	robots  []string // of the port; none: all
+	robots  []string       // of the port; none: all
+	now     func() float64 // the port's time, in s
 	client  server.Client
 	log     *slog.Logger
 	wake    chan struct{} // holds one: run has work
@@ -48,9 +49,9 @@ type job struct {
 	unsubscribe string // an id
 }
 
-func newSubscriber(broker clientapi.Broker, robots []string, client server.Client, log *slog.Logger) *subscriber {
+func newSubscriber(broker clientapi.Broker, robots []string, now func() float64, client server.Client, log *slog.Logger) *subscriber {
 	return &subscriber{
-		broker: broker, robots: robots, client: client, log: log, wake: make(chan struct{}, 1),
+		broker: broker, robots: robots, now: now, client: client, log: log, wake: make(chan struct{}, 1),
 		asked: map[string]*watched{}, watched: map[string]*watched{}, acks: map[string]uint64{},
 	}
 }

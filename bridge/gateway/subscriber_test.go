@@ -61,7 +61,7 @@ func simulatePullProgram(t *testing.T, test func(*testing.T, *pullProgram)) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		driver := newBoard(broker, nil, slog.New(slog.DiscardHandler))
+		driver := newBoard(broker, nil, func() float64 { return 12.5 }, slog.New(slog.DiscardHandler))
 		s, err := server.New(server.Config{Listener: pipe, Drivers: []server.Driver{driver}})
 		if err != nil {
 			t.Fatal(err)
