@@ -47,8 +47,11 @@ func (a *asked) note(what string, v any) {
 	a.calls <- what + " " + string(text)
 }
 
-func (a *asked) Hello(_ context.Context, _ uint64, _ protocol.Hello, g clientapi.Grant) error {
+func (a *asked) Hello(_ context.Context, _ uint64, m protocol.Hello, g clientapi.Grant) error {
 	a.note("hello", g)
+	for _, s := range m.Subscriptions {
+		a.note("subscribe", s)
+	}
 	return nil
 }
 

@@ -193,9 +193,12 @@ func (s *subscriber) run(ctx context.Context) {
 		case <-logDue:
 			logDue = nil
 		}
-		jobs, closed := s.takeJobs()
+		jobs, renewals, closed := s.takeJobs()
 		if closed {
 			disconnect()
+		}
+		if len(renewals) > 0 {
+			conn = s.renew(ctx, renewals)
 		}
 		for _, j := range jobs {
 			conn = s.perform(ctx, conn, j)
@@ -209,23 +212,52 @@ func (s *subscriber) run(ctx context.Context) {
 	}
 }
 
-// takeJobs returns the waiting jobs. If the connection was closed, they renew all conditions.
-func (s *subscriber) takeJobs() (jobs []job, closed bool) {
+// takeJobs returns the waiting jobs. If the connection was closed, it also returns the conditions to renew.
+func (s *subscriber) takeJobs() (jobs []job, renewals []protocol.Subscription, closed bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	jobs = s.jobs
 	closed = s.closed
 	s.jobs = nil
 	s.closed = false
-	if closed {
-		jobs = nil
-		clear(s.acks)
-		for _, w := range s.asked {
-			w.renewing = w.taken
+	if !closed {
+		return jobs, nil, false
+	}
+	jobs = nil
+	clear(s.acks)
+	for _, w := range s.asked {
+		w.renewing = w.taken
+		if w.taken {
+			renewals = append(renewals, s.subscriptionOf(w))
+		} else {
 			jobs = append(jobs, job{subscribe: w})
 		}
 	}
-	return jobs, closed
+	return jobs, renewals, true
+}
+
+func (s *subscriber) subscriptionOf(w *watched) protocol.Subscription {
+	return protocol.Subscription{ID: w.id, Condition: w.key, Robots: s.robots, Trigger: protocol.TriggerRising, Select: namedIn(w.key)}
+}
+
+// connect returns a new connection to the broker, or 0 and an error.
+func (s *subscriber) connect(ctx context.Context, hello protocol.Hello) (uint64, error) {
+	conn := s.broker.Connect(outbox{s}, "gateway")
+	if err := s.broker.Hello(ctx, conn, hello, clientapi.Grant{Subscribe: true}); err != nil {
+		s.broker.Disconnect(conn, clientapi.Ending{Closed: true})
+		return 0, err
+	}
+	return conn, nil
+}
+
+// renew returns a new connection that has the conditions, or 0. They go into the hello, because
+// only there does the broker also report that a condition is not blind.
+func (s *subscriber) renew(ctx context.Context, renewals []protocol.Subscription) uint64 {
+	conn, err := s.connect(ctx, protocol.Hello{Subscriptions: renewals, Blind: true})
+	if err != nil && ctx.Err() == nil {
+		s.refuseRenewals(protocol.ProblemOf(err).Message)
+	}
+	return conn
 }
 
 // perform does a job, and returns the connection. It makes one if conn is 0.
@@ -239,17 +271,10 @@ func (s *subscriber) perform(ctx context.Context, conn uint64, j job) uint64 {
 	}
 	var err error
 	if conn == 0 {
-		conn = s.broker.Connect(outbox{s}, "gateway")
-		err = s.broker.Hello(ctx, conn, protocol.Hello{}, clientapi.Grant{Subscribe: true})
-		if err != nil {
-			s.broker.Disconnect(conn, clientapi.Ending{Closed: true})
-			conn = 0
-		}
+		conn, err = s.connect(ctx, protocol.Hello{})
 	}
 	if err == nil {
-		err = s.broker.Subscribe(ctx, conn, protocol.Subscribe{Subscription: protocol.Subscription{
-			ID: w.id, Condition: w.key, Robots: s.robots, Trigger: protocol.TriggerRising, Select: namedIn(w.key),
-		}})
+		err = s.broker.Subscribe(ctx, conn, protocol.Subscribe{Subscription: s.subscriptionOf(w)})
 	}
 	if err != nil && ctx.Err() == nil {
 		s.refuse(w.id, protocol.ProblemOf(err).Message)

@@ -27,14 +27,21 @@ type failingBroker struct {
 	acknowledged   atomic.Uint64
 }
 
-func (b *failingBroker) Hello(context.Context, uint64, protocol.Hello, clientapi.Grant) error {
+func (b *failingBroker) Hello(_ context.Context, _ uint64, m protocol.Hello, _ clientapi.Grant) error {
 	b.connections.Add(1)
 	if b.helloFailsLate.Swap(false) {
 		b.outbox().Send(&protocol.Error{Code: protocol.Overloaded, Message: "full"})
 		b.outbox().Close(protocol.Overloaded, "full")
+		return nil
 	}
 	if b.helloFails.Swap(false) {
 		return &protocol.Problem{Code: protocol.Unavailable, Message: "not now"}
+	}
+	for _, s := range m.Subscriptions {
+		b.outbox().Send(&protocol.Subscribed{ID: s.ID})
+		if m.Blind {
+			b.outbox().Send(&protocol.Blind{IDs: []string{s.ID}})
+		}
 	}
 	return nil
 }
