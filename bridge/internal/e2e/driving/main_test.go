@@ -1,0 +1,9 @@
+package driving
+
+import (
+	"testing"
+
+	"callboard/internal/testing/brokertest"
+)
+
+func TestMain(m *testing.M) { brokertest.RunTests(m) }
