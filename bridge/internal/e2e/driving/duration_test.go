@@ -76,12 +76,12 @@ func TestExtensionCountsSimulatedTime(t *testing.T) {
 }
 
 func TestReducedVelocityKeepsItsDuration(t *testing.T) {
-	const limit = "[[rule]]\nname = \"slow\"\nwhen = \"position.x > 0.19\"\nrobots = [\"s0\"]\nlimit = { speed = 0.1 }\n"
+	const limit = "[[rule]]\nname = \"slow\"\nwhen = \"position.x > 0.19\"\nrobots = [\"s0\"]\nlimit = { speed = 0.07 }\n"
 	inSimulator(t, "fast", simdriver.Config{Speed: 5}, limit, func(p *program) {
 		time.Sleep(2 * time.Second)
 		p.send("s0", "velocity", 0.2, 0, 0, 2)
 		time.Sleep(2 * time.Second)
-		p.wantX(0.3)
+		p.wantX(11*0.02 + 9*0.007) // a step reports the position before its move
 	})
 }
 
