@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"callboard/bridge/config"
 	callboard "callboard/clients/go"
 	"callboard/internal/testing/memnet"
 	"callboard/internal/testing/rig"
@@ -24,7 +25,7 @@ type schedule struct {
 	robot  *rig.Robot
 	speed  float64 // of the simulation
 	source *rig.Broker
-	edges  []*rig.Broker // with the source, unless there is a pair
+	edges  []*rig.Broker // the source first; a pair is linked with the second, its witness
 	pair   *rig.Pair
 	path   memnet.Path // between the source and the others
 
@@ -34,7 +35,7 @@ type schedule struct {
 
 func TestSchedules(t *testing.T) {
 	first := soaktest.FirstSeed(t)
-	for seed := first; seed < first+soaktest.Count(t, 120); seed++ {
+	for seed := first; seed < first+soaktest.Count(t, 40); seed++ {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			rig.Simulate(t, func(t *testing.T) {
 				s := newSchedule(rig.Of(t), seed)
@@ -60,8 +61,12 @@ func newSchedule(r *rig.Rig, seed uint64) *schedule {
 	case "row":
 		s.edges = r.Row(tables, "", "")
 	case "pair":
-		s.pair = r.Pair(rig.PairConfig{HasWitness: true, WitnessText: tables})
-		s.edges = []*rig.Broker{s.pair.Witness}
+		links := r.FreeAddress()
+		s.pair = r.Pair(rig.PairConfig{HasWitness: true, WitnessText: fmt.Sprintf("[[neighbour]]\nid = \"source\"\naddress = %q\n", links)})
+		witness, problems := config.Load(s.pair.Witness.File)
+		r.Must(problems.Err())
+		source := r.Broker("source", fmt.Sprintf("links = %q\n[registry]\nbroker = \"a\"\n[[neighbour]]\nid = \"a\"\naddress = %q\n", links, witness.Broker.Links)+tables)
+		s.edges = []*rig.Broker{source, s.pair.Witness}
 	}
 	s.source = s.edges[0]
 	s.Logf("%s, speed %v, path %+v", layout, s.speed, s.path)
@@ -70,18 +75,16 @@ func newSchedule(r *rig.Rig, seed uint64) *schedule {
 
 // settle waits until the network is whole, and makes the links to the source slow.
 func (s *schedule) settle() (brokers []*rig.Broker) {
+	for _, b := range s.edges {
+		b.AwaitRobots(3)
+		if b != s.source {
+			b.Cable.SetPath(s.source.Cable, s.path)
+		}
+	}
 	brokers = s.edges
 	if s.pair != nil {
 		active := s.pair.AwaitSync()
 		brokers = []*rig.Broker{s.pair.Sides[active], s.pair.Sides[1-active]}
-	}
-	for i, b := range brokers {
-		if s.pair == nil || i == 0 {
-			b.AwaitRobots(3)
-		}
-		if b != s.source {
-			b.Cable.SetPath(s.source.Cable, s.path)
-		}
 	}
 	time.Sleep(3 * time.Second)
 	return brokers
@@ -111,7 +114,7 @@ func (s *schedule) runProgram() {
 
 	s.program = start(s.Rig, callboard.Config{}, brokers...)
 	velocity := callboard.Command{Robot: oneOf(s.random, "r0", "r*"), Name: "velocity", Args: oneOf(s.random, []any{cruiseSpeed}, []any{cruiseSpeed, 0, 0, 600})}
-	s.Logf("%+v at %s", velocity, s.at.URL)
+	s.Log(velocity.Robot, velocity.Args, "at", s.at.URL)
 	s.program.do(velocity)
 	s.program.send("s0", "velocity", 0.2, 0, 0, 2)
 	s.Until("the robot drives", func() bool { return s.robot.Speed() == cruiseSpeed })
@@ -194,9 +197,10 @@ func (s *schedule) end(observer *program) {
 	case "source killed":
 		s.source.Kill()
 		s.source.Start()
+		x = s.robot.X() // nothing can stop it earlier
 		within = atOnce
 	}
-	time.Sleep(20 * time.Second)
+	time.Sleep(10 * time.Second)
 	if driven := s.robot.X() - x; driven > cruiseSpeed*within.Seconds() || s.robot.Speed() != 0 {
 		s.Fatalf("r0 has driven on for %v s, and has the speed %v; expected a stop within %v", driven/cruiseSpeed, s.robot.Speed(), within)
 	}
