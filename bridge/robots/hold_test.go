@@ -271,7 +271,7 @@ func TestLocalLimits(t *testing.T) {
 	}
 	l.Restrict("r0", []robots.Hold{holdSlow})
 	expect() // it is known to rest
-	if got := command("velocity", 1.0, 0.0, 0.0, 2.0); got != "{[slow]} <nil>" {
+	if got := command("velocity", 1.0, 0.0, 0.0, 2.0); got != "{[slow] []} <nil>" {
 		t.Errorf("velocity returned %s", got)
 	}
 	if got := command("goto", 1.0, 0.0, 0.0); !strings.Contains(got, `rule "slow"`) {

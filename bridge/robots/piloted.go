@@ -87,8 +87,6 @@ func (r piloted) HasLimitRules() bool {
 	})
 }
 
-func (r piloted) IsSimulated() bool { return r.isSimulated.Load() }
-
 func (r piloted) LastPausedAt() time.Time {
 	if micro := r.lastPausedAt.Load(); micro != 0 {
 		return r.session.owner.config.Clock.Time(micro)

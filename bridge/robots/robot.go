@@ -68,7 +68,6 @@ type robot struct {
 	topics      map[uint16]*player.Topic // by index; written with the testing lock and mu
 	namedTopics []string                 // see reviewTopics
 
-	isSimulated    atomic.Bool   // its server is an input.SimulatedServer
 	lastPausedAt   atomic.Int64  // µs, when it was last known to be paused; 0: never
 	pausedUntil    atomic.Uint64 // the bits of input.Record.PausedUntil
 	warnedOfClocks bool

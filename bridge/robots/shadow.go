@@ -9,7 +9,6 @@ import (
 	"callboard/bridge/robots/shadow"
 	"callboard/player"
 	"callboard/subscribe"
-	"callboard/subscribe/input"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/proximity"
 )
@@ -31,7 +30,6 @@ func (r *robot) begin(devices []*player.Device) {
 		r.core.MeasureLink(client.SetupRoundTrip().Seconds())
 	}
 	r.matching.Inputs().Server = server
-	r.isSimulated.Store(server == input.SimulatedServer)
 	if r.follows() {
 		r.shadow.Up(r.instant(), devices)
 		return

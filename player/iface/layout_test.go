@@ -73,7 +73,8 @@ func TestTableIsPlayers(t *testing.T) {
 	}
 	got := map[string]string{}
 	for _, m := range iface.Messages() {
-		if m.Interface == player.InterfaceCustom || m.Interface == player.InterfaceTopic { // Callboard's own
+		isDuration := m.Interface == player.InterfacePosition2D && m.Type == player.Command && m.Subtype == iface.CmdPosition2DDuration
+		if m.Interface == player.InterfaceCustom || m.Interface == player.InterfaceTopic || isDuration { // Callboard's own
 			continue
 		}
 		layout := "no body"

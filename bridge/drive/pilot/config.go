@@ -55,9 +55,8 @@ type Robot interface {
 	// HasLimitRules are called under the pilot's lock.
 	HasDoubtfulModel() bool
 	HasLimitRules() bool
-	// IsSimulated and LastPausedAt describe the robot's time. They are called under the pilot's lock.
-	IsSimulated() bool
-	LastPausedAt() time.Time // zero: it was never known to be paused
+	// LastPausedAt returns when the robot's simulation was last known to be paused, or zero. It is called under the pilot's lock.
+	LastPausedAt() time.Time
 	// Latching returns the latching rules whose conditions are true.
 	Latching() []string
 

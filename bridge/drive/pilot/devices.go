@@ -44,7 +44,7 @@ func (p *Pilot) Connected(devices []player.Addr, simulated bool) {
 		repeatStop = wanderGuard
 	}
 	base := p.base()
-	p.clock.restart()
+	p.clock.restart(simulated)
 	p.Opened(base)
 	guides := p.guides.Load().Addrs()
 	p.update(func(m *motion.Machine) {
@@ -66,7 +66,7 @@ func (p *Pilot) Opened(a player.Addr) {
 		return
 	}
 	base := p.base()
-	p.clock.setBase(base)
+	p.clock.setBase(player.Base(p.robot.Devices()))
 	if power := p.config.Settings.MotorPower; power != nil && *power && a == base {
 		p.wantPower.Store(true)
 	}
@@ -87,9 +87,7 @@ func (p *Pilot) ObserveGuide(a player.Addr, payload any) {
 
 // ObservePosition takes a position2d reading, and warns if the device does not move as commanded.
 func (p *Pilot) ObservePosition(h player.Header, state *iface.Position2DData) {
-	if p.isSimulated() {
-		p.clock.observe(h)
-	}
+	p.clock.observe(h)
 	if p.isCounting.Load() {
 		wake.Signal(p.wake)
 	}

@@ -48,7 +48,7 @@ func (p *Pilot) Do(ctx context.Context, m protocol.Command) (any, error) {
 	if o.changesHold() {
 		return p.changeHold(ctx, o, m)
 	}
-	if o.switchesMotorsOff() && p.isSimulated() { // a simulator would drive on
+	if o.switchesMotorsOff() && p.clock.isSimulated.Load() { // a simulator would drive on
 		if _, err := p.Do(ctx, stopFor(m)); err != nil {
 			return nil, err
 		}

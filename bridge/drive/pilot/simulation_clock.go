@@ -3,9 +3,11 @@ package pilot
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"callboard/bridge/drive/motion"
+	"callboard/bridge/drive/planners"
 	"callboard/bridge/robots/layout"
 	"callboard/player"
 	"callboard/player/iface"
@@ -24,6 +26,9 @@ const (
 
 // simulationClock follows the stamps of a simulated robot's base.
 type simulationClock struct {
+	hasSimulation atomic.Bool // the server has one
+	isSimulated   atomic.Bool // the base is, so durations count its stamps
+
 	mu        sync.Mutex
 	base      player.Addr
 	time      time.Duration
@@ -34,7 +39,8 @@ type simulationClock struct {
 }
 
 // restart follows a new connection.
-func (c *simulationClock) restart() {
+func (c *simulationClock) restart(hasSimulation bool) {
+	c.hasSimulation.Store(hasSimulation)
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.step = defaultStep
@@ -42,14 +48,23 @@ func (c *simulationClock) restart() {
 	clear(c.intervals[:])
 }
 
-func (c *simulationClock) setBase(base player.Addr) {
+// setBase takes the robot's base, or nil. A real base stays real beside a simulation, but an
+// obstacle avoider there drives a simulated one.
+func (c *simulationClock) setBase(base *player.Device) {
+	if base == nil {
+		return
+	}
+	c.isSimulated.Store(base.Simulated() || c.hasSimulation.Load() && planners.Is(base.Addr, base.Driver))
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.base = base
+	c.base = layout.Bare(base.Addr)
 }
 
 // observe takes a position2d reading.
 func (c *simulationClock) observe(h player.Header) {
+	if !c.isSimulated.Load() {
+		return
+	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if layout.Bare(h.Addr) != c.base {
@@ -76,12 +91,9 @@ func (c *simulationClock) state() motion.Simulation {
 	return motion.Simulation{Time: c.time, Step: c.step, KnownAt: c.readAt, Patience: max(minPatience, missedReadings*usualInterval)}
 }
 
-// isSimulated reports whether durations count the stamps of the robot's readings.
-func (p *Pilot) isSimulated() bool { return p.drive == nil && p.robot.IsSimulated() }
-
 // simulationState is motion.Machine.Simulation.
 func (p *Pilot) simulationState() (motion.Simulation, bool) {
-	if !p.isSimulated() {
+	if !p.clock.isSimulated.Load() {
 		return motion.Simulation{}, false
 	}
 	state := p.clock.state()

@@ -63,7 +63,7 @@ func newSchedule(r *rig.Rig, seed uint64) *schedule {
 	case "pair":
 		links := r.FreeAddress()
 		s.pair = r.Pair(rig.PairConfig{HasWitness: true, WitnessText: fmt.Sprintf("[[neighbour]]\nid = \"source\"\naddress = %q\n", links)})
-		witness, problems := config.Load(s.pair.Witness.File)
+		witness, problems := config.Load(s.pair.Witness.File, func(*config.Config) {})
 		r.Must(problems.Err())
 		source := r.Broker("source", fmt.Sprintf("links = %q\n[registry]\nbroker = \"a\"\n[[neighbour]]\nid = \"a\"\naddress = %q\n", links, witness.Broker.Links)+tables)
 		s.edges = []*rig.Broker{source, s.pair.Witness}
