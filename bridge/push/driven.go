@@ -12,6 +12,8 @@ import (
 const (
 	// searchTime is how long the lease of a velocity that may have started is renewed without a confirmation.
 	searchTime = 10 * time.Second
+	// maxUnconfirmed is the time after which a running robot may be at another broker than expected.
+	maxUnconfirmed = 3 * leases.Interval
 	// maxSought bounds the names that are sought one by one.
 	maxSought = 4096
 	// anyRobot has every broker asked.
@@ -27,24 +29,26 @@ type driven struct {
 
 func (d *driven) isEmpty() bool { return len(d.running)+len(d.sought) == 0 }
 
-// resume takes the robots that an earlier connection has reported. A velocity may also be in flight.
+// resume takes the robots that an earlier connection has reported. A search finds any beyond maxSought.
 func (d *driven) resume(now time.Time, robots []string) {
-	d.sought = map[string]time.Time{anyRobot: now.Add(leases.Term)}
-	for _, robot := range robots {
+	for _, robot := range robots[:min(len(robots), maxSought)] {
 		d.confirm(robot, now)
 	}
 	d.hasChanged = false
 }
 
-// seek takes a velocity that may start until some time.
-func (d *driven) seek(robots string, lastStart time.Time) {
+// searchEverywhere finds the velocities that an earlier connection has sent.
+func (d *driven) searchEverywhere(now time.Time) { d.seek(anyRobot, now.Add(leases.Term)) }
+
+// seek has the lease renewed for a name or pattern until some time.
+func (d *driven) seek(robots string, until time.Time) {
 	if d.sought == nil {
 		d.sought = map[string]time.Time{}
 	}
 	if len(d.sought) >= maxSought {
 		robots = anyRobot
 	}
-	if until := lastStart.Add(searchTime); until.After(d.sought[robots]) {
+	if until.After(d.sought[robots]) {
 		d.sought[robots] = until
 	}
 }
@@ -79,8 +83,13 @@ func (d *driven) noteAnswer(now time.Time, m protocol.Command, result any, err e
 // destinations returns the names and patterns whose brokers need the next renewal.
 func (d *driven) destinations(now time.Time) (robots []string) {
 	maps.DeleteFunc(d.sought, func(_ string, until time.Time) bool { return now.After(until) })
-	for robot := range d.running {
+	isOverdue := false
+	for robot, confirmedAt := range d.running {
 		robots = append(robots, robot)
+		isOverdue = isOverdue || now.Sub(confirmedAt) > maxUnconfirmed
+	}
+	if isOverdue {
+		robots = append(robots, anyRobot)
 	}
 	for name := range d.sought {
 		if _, isListed := d.running[name]; !isListed {

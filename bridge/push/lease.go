@@ -2,6 +2,7 @@ package push
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -27,6 +28,7 @@ type lease struct {
 	mu        sync.Mutex
 	presentAt time.Time // the latest sign of the program
 	hasEnded  bool
+	hasDriven bool // this connection has had a renewal or a leased velocity
 	driven    driven
 }
 
@@ -40,9 +42,8 @@ func (s *session) beginLease(m protocol.Hello) {
 	}
 	l.isNamed = true
 	l.program = m.Lease + " " + s.grant.Token // so that no other token can renew it
-	if m.Driving != nil {
-		s.updateLease(time.Time{}, func(d *driven) { d.resume(time.Now(), m.Driving) })
-	}
+	robots := slices.DeleteFunc(m.Driving, func(robot string) bool { return !s.grant.Allows(robot) })
+	s.updateLease(time.Time{}, func(d *driven) { d.resume(time.Now(), robots) })
 }
 
 // needsLease reports whether a command is a velocity that lasts only while its program is present.
@@ -52,19 +53,34 @@ func needsLease(from sender.Sender, m protocol.Command) bool {
 
 // noteCommand takes a command that has just been read.
 func (s *session) noteCommand(from sender.Sender, m protocol.Command, issued time.Time) {
+	presentAt := issued
+	if !s.lease.isNamed {
+		presentAt = time.Now()
+	}
 	if !needsLease(from, m) {
-		s.lease.notePresence(issued)
+		s.lease.notePresence(presentAt)
 		return
 	}
 	lifetime, _ := m.Lifetime()
-	s.updateLease(issued, func(d *driven) { d.seek(m.Robot, time.Now().Add(lifetime)) })
+	s.updateLease(presentAt, func(d *driven) {
+		s.lease.hasDriven = true
+		d.seek(m.Robot, time.Now().Add(lifetime+searchTime))
+	})
 }
 
-// noteAnswer takes the outcome of a command.
+// noteAnswer takes the outcome of a command. A short list of robots precedes its reply, so that a
+// client which loses the connection next still learns of an interruption.
 func (s *session) noteAnswer(from sender.Sender, m protocol.Command, result any, err error) {
-	if needsLease(from, m) {
-		s.updateLease(time.Time{}, func(d *driven) { d.noteAnswer(time.Now(), m, result, err) })
+	const shortList = 16 // longer ones wait for the next renewal, or a large fleet would get one for each robot
+	if !needsLease(from, m) {
+		return
 	}
+	s.updateLease(time.Time{}, func(d *driven) {
+		d.noteAnswer(time.Now(), m, result, err)
+		if len(d.running) <= shortList {
+			s.sendDriving()
+		}
+	})
 }
 
 // noteActivity takes any message or pong. It is a sign of the program unless the client has named its
@@ -88,10 +104,14 @@ func (s *session) Renew(m protocol.Renew) error {
 	if err := s.may(protocol.OpRenew, nil); err != nil {
 		return err
 	}
+	s.updateLease(s.tickets.issueTime(m.Issued), func(d *driven) {
+		if s.lease.isNamed && !s.lease.hasDriven { // so the program has driven on another connection
+			d.searchEverywhere(time.Now())
+		}
+		s.lease.hasDriven = true
+	})
 	if m.End {
 		s.endLease()
-	} else {
-		s.updateLease(s.tickets.issueTime(m.Issued), func(*driven) {})
 	}
 	return nil
 }
@@ -143,9 +163,9 @@ func (s *session) renewLease(broker leaseBroker) bool {
 	renewal := s.renewal()
 	s.server.running.Go(func() {
 		broker.RenewLease(s.ctx, renewal, robots, func(all []leases.Velocity) {
-			s.reportVelocities(func(d *driven) []protocol.Interrupted { return d.takeReport(askedAt, all) })
+			s.updateLease(time.Time{}, func(d *driven) { s.sendNews(d.takeReport(askedAt, all)) })
 		})
-		s.reportVelocities(func(d *driven) []protocol.Interrupted { return d.dropUnconfirmed(askedAt) })
+		s.updateLease(time.Time{}, func(d *driven) { s.sendNews(d.dropUnconfirmed(askedAt)) })
 	})
 	return true
 }
@@ -155,18 +175,20 @@ func (s *session) renewal() leases.Renewal {
 	return leases.Renewal{Program: s.lease.program, Connection: s.tickets.id, At: s.lease.presentAt, IsLast: s.lease.hasEnded}
 }
 
-// reportVelocities applies news of the program's velocities, and passes them on to the client.
-func (s *session) reportVelocities(apply func(*driven) []protocol.Interrupted) {
-	l := &s.lease
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	if l.hasEnded || s.ctx.Err() != nil {
+// sendNews passes the answers to a renewal on to the client. It requires lease.mu.
+func (s *session) sendNews(all []protocol.Interrupted) {
+	if s.lease.hasEnded || s.ctx.Err() != nil {
 		return
 	}
-	for _, interrupted := range apply(&l.driven) {
+	for _, interrupted := range all {
 		s.outbox.Send(&interrupted)
 	}
-	if robots, hasChanged := l.driven.takeChange(); hasChanged && l.isNamed {
+	s.sendDriving()
+}
+
+// sendDriving lists the program's robots, if those have changed. It requires lease.mu.
+func (s *session) sendDriving() {
+	if robots, hasChanged := s.lease.driven.takeChange(); hasChanged && s.lease.isNamed {
 		s.outbox.Send(&protocol.Driving{Robots: robots})
 	}
 }

@@ -4,7 +4,6 @@ package leases
 
 import (
 	"maps"
-	"slices"
 	"sync"
 	"time"
 )
@@ -39,6 +38,8 @@ type Velocity struct {
 type Robot interface {
 	// VelocityOf reports false if the robot knows of no velocity of the program.
 	VelocityOf(program string) (Velocity, bool)
+	// HasEnded reports whether the broker has given the robot up.
+	HasEnded() bool
 	// ReviewLeases makes the robot look at Table.End. It must not block.
 	ReviewLeases()
 }
@@ -62,19 +63,34 @@ func (t *Table) Add(now time.Time, r Renewal, name string, robot Robot) {
 	t.apply(now, r).robots[name] = robot
 }
 
-// Renew takes a renewal, and returns the program's velocities.
+// Renew takes a renewal, and returns the program's velocities. That of a robot which the broker
+// has given up is returned only once, because the program may go on to drive it at another broker.
 func (t *Table) Renew(now time.Time, r Renewal) (all []Velocity) {
 	t.mu.Lock()
-	robots := slices.Collect(maps.Values(t.apply(now, r).robots))
+	l := t.apply(now, r)
+	robots := maps.Clone(l.robots)
 	t.mu.Unlock()
-	for _, robot := range robots {
+	for name, robot := range robots {
 		if r.IsLast {
 			robot.ReviewLeases()
-		} else if v, isKnown := robot.VelocityOf(r.Program); isKnown {
+			continue
+		}
+		if robot.HasEnded() {
+			t.remove(l, name, robot)
+		}
+		if v, isKnown := robot.VelocityOf(r.Program); isKnown {
 			all = append(all, v)
 		}
 	}
 	return all
+}
+
+func (t *Table) remove(from *lease, name string, robot Robot) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if from.robots[name] == robot {
+		delete(from.robots, name)
+	}
 }
 
 // End returns when a program's lease ends unless it is renewed, or zero if the program has ended.

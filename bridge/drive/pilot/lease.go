@@ -38,5 +38,12 @@ func (p *Pilot) VelocityOf(program string) (v leases.Velocity, isKnown bool) {
 	return v, isKnown
 }
 
+// HasEnded implements leases.Robot.
+func (p *Pilot) HasEnded() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.ended
+}
+
 // ReviewLeases implements leases.Robot.
 func (p *Pilot) ReviewLeases() { wake.Signal(p.wake) }

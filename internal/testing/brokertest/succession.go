@@ -90,7 +90,7 @@ func (s *Succession) AwaitHoldStored() {
 	})
 }
 
-// Probe sends an untimed velocity to each robot. Its reply follows any inherited stop,
+// Probe sends an unbounded velocity to each robot. Its reply follows any inherited stop,
 // and the clearing of that stop's record.
 func (s *Succession) Probe(p *rig.Broker, speed float64, robots ...string) {
 	s.Helper()
@@ -98,7 +98,7 @@ func (s *Succession) Probe(p *rig.Broker, speed float64, robots ...string) {
 	c := s.Connect(p)
 	defer c.Close()
 	for _, robot := range robots {
-		_, err := c.Command(s.Ctx, callboard.Command{Robot: robot, Name: "velocity", Args: []any{speed, 0, 0}})
+		_, err := c.Command(s.Ctx, callboard.Command{Robot: robot, Name: "velocity", Args: []any{speed, 0, 0}, Detach: true})
 		s.Must(err)
 	}
 }
@@ -239,8 +239,9 @@ func (s *Succession) Connect(p *rig.Broker) *callboard.Client {
 	return c
 }
 
+// Velocity sends a velocity with a duration, or else an unbounded one.
 func (s *Succession) Velocity(c *callboard.Client, speed float64, seconds ...any) error {
-	command := callboard.Command{Robot: "r0", Name: "velocity", Args: append([]any{speed, 0, 0}, seconds...)}
+	command := callboard.Command{Robot: "r0", Name: "velocity", Args: append([]any{speed, 0, 0}, seconds...), Detach: len(seconds) == 0}
 	if !rig.Of(s).IsSimulated() {
 		command.TTL = 4 // s: a broker that has just started or taken over may ask its neighbours for as long as the default
 	}

@@ -27,11 +27,11 @@ func (r *Rig) Client(brokers ...*Broker) *callboard.Client {
 	return client
 }
 
-// Drive commands a robot forward at a speed in m/s, for a duration.
+// Drive commands a robot forward at a speed in m/s, for a duration, even if the client closes.
 func Drive(c *callboard.Client, robot string, speed float64, duration time.Duration) error {
 	ctx, cancel := context.WithTimeout(context.Background(), realPatience)
 	defer cancel()
-	_, err := c.Command(ctx, callboard.Command{Robot: robot, Name: "velocity", Args: []any{speed, 0, 0, duration.Seconds()}})
+	_, err := c.Command(ctx, callboard.Command{Robot: robot, Name: "velocity", Args: []any{speed, 0, 0, duration.Seconds()}, Detach: true})
 	return err
 }
 

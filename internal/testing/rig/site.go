@@ -43,7 +43,7 @@ func (s *Site) StartPair(text string) {
 	s.Active = s.Brokers[s.Paired.AwaitSync()]
 }
 
-// Send sends a command that must succeed.
+// Send sends a command that must succeed. As with callboard send, a velocity is detached.
 func (s *Site) Send(robot, name string, args ...any) {
 	s.Helper()
 	brokers := []*Broker{s.Active}
@@ -52,7 +52,7 @@ func (s *Site) Send(robot, name string, args ...any) {
 	}
 	client := s.Client(brokers...)
 	defer client.Close()
-	_, err := client.Command(s.Context(), callboard.Command{Robot: robot, Name: name, Args: args})
+	_, err := client.Command(s.Context(), callboard.Command{Robot: robot, Name: name, Args: args, Detach: true})
 	s.Must(err)
 }
 

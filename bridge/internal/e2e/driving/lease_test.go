@@ -11,6 +11,7 @@ import (
 	"github.com/gorilla/websocket"
 
 	callboard "callboard/clients/go"
+	"callboard/internal/testing/memnet"
 	"callboard/internal/testing/rig"
 	"callboard/subscribe/protocol"
 )
@@ -278,5 +279,48 @@ func TestBacklogDoesNotProlongALease(t *testing.T) {
 		time.Sleep(2 * time.Second)
 		s.source.Cable.Resume()
 		s.wantSpeedsAfter(leaseTime-2*time.Second, 0.5, 0)
+	})
+}
+
+func TestVelocitySentDuringAMoveContinues(t *testing.T) {
+	atEitherBroker(t, "first", func(s *site) {
+		s.program.host.Cable.SetPath(s.other.Cable, memnet.Path{Delay: 100 * time.Millisecond})
+		moved := make(chan error)
+		go func() { moved <- s.program.Move(s.Context(), s.other.WebSocketURL()) }()
+		time.Sleep(450 * time.Millisecond) // the hello is on its way
+		s.drive(s.program, 0.5)
+		s.Must(<-moved)
+		s.wantSpeedsAfter(time.Minute, 0.5)
+	})
+}
+
+func TestProgramThatLosesItsNetworkAtOnceIsTold(t *testing.T) {
+	atEitherBroker(t, "stalled", func(s *site) {
+		s.program.send("r0", "velocity", 0.5)
+		s.program.host.Cable.Unplug()
+		time.Sleep(10 * time.Second)
+		s.program.host.Cable.Plug()
+		s.wantSpeedsAfter(time.Minute, 0.5, 0)
+		s.program.wantTold("connection was lost")
+	})
+}
+
+func TestVelocityAfterItsRobotHasChangedBrokers(t *testing.T) {
+	atEitherBroker(t, "reloaded", func(s *site) {
+		s.drive(s.program, 0.5)
+		table := s.player.Table("r0")
+		target := s.other
+		if target == s.source {
+			target = s.edge
+		}
+		s.Edit(s.source.File, table, s.Player(&rig.Robot{}).Table("r1"))
+		s.source.Reload()
+		s.Edit(target.File, "[registry]", table+"[registry]")
+		target.Reload()
+		time.Sleep(5 * time.Second)
+		s.program.wantTold("reloaded the robot")
+		s.drive(s.program, 0.3)
+		s.wantSpeedsAfter(time.Minute, 0.5, 0, 0.3)
+		s.program.wantTold()
 	})
 }

@@ -94,7 +94,7 @@ func TestOwedStopAfterSuspension(t *testing.T) {
 	})
 }
 
-func TestOwedNothingForUntimedVelocity(t *testing.T) {
+func TestOwedNothingForUnboundedVelocity(t *testing.T) {
 	brokertest.EachSuccession(t, allDeployments, func(s *brokertest.Succession) {
 		c := s.Connect(s.Active)
 		s.Drive(c, 0.5, 600)

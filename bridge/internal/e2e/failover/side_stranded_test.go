@@ -35,7 +35,7 @@ func newDrivingPair(t *testing.T, c rig.PairConfig) *drivingPair {
 func (d *drivingPair) drive(side *rig.Broker, speed float64) {
 	d.Helper()
 	side.AwaitRobots(1)
-	_, err := d.Client(side).Command(d.Context(), callboard.Command{Robot: "r0", Name: "velocity", Args: []any{speed, 0, 0}})
+	_, err := d.Client(side).Command(d.Context(), callboard.Command{Robot: "r0", Name: "velocity", Args: []any{speed, 0, 0}, Detach: true})
 	d.Must(err)
 }
 

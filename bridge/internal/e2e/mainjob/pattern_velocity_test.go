@@ -110,19 +110,19 @@ func TestPatternVelocity(t *testing.T) {
 	atPatternSite(t, "reports wrong arguments", func(s *patternSite) {
 		s.drive("r0 bad_message, r1 bad_message", "fast")
 	})
-	atPatternSite(t, "outlasts an orderly end", func(s *patternSite) {
+	atPatternSite(t, "ends when its client closes", func(s *patternSite) {
 		s.drive("r0 ok, r1 ok", 0.5)
 		s.program.Close()
-		s.wantSpeedsAfter(time.Minute, 0.5, 0.5, 0)
+		s.wantSpeedsAfter(100*time.Millisecond, 0, 0, 0)
 	})
 	atPatternSite(t, "ends with its connection", func(s *patternSite) {
 		s.send("s0", "velocity", 0.2, 0, 0, 60)
 		s.drive("r0 ok, r1 ok", 0.5)
 		s.wantSpeedsAfter(10*time.Second, 0.5, 0.5, 0.2)
 		s.host.Cable.Crash()
-		s.wantSpeedsAfter(100*time.Millisecond, 0, 0, 0.2)
+		s.wantSpeedsAfter(100*time.Millisecond, 0, 0, 0)
 	})
-	atPatternSite(t, "ends when a link returns", func(s *patternSite) {
+	atPatternSite(t, "ends while a link is down", func(s *patternSite) {
 		s.drive("r0 ok, r1 ok", 0.5)
 		s.brokers[1].Cable.Unplug()
 		s.host.Cable.Crash()

@@ -70,7 +70,7 @@ func stallCommands(f *farRobot, where string) {
 		connect(): {Args: []any{0.703}},
 		connect(): {Args: []any{0.704, 0, 0, 0.3}, TTL: 30},
 		connect(): {Args: []any{0.705, 0, 0, 0.3}, Key: "k"},
-		connect(): {Args: []any{0.1}, TTL: 30}, // the only one that survives
+		connect(): {Args: []any{0.1}, TTL: 30, Detach: true}, // the only one that survives
 	}
 	near := f.Client(f.brokers[2])
 	cable := laptop.Cable

@@ -14,6 +14,9 @@ import (
 	"callboard/subscribe/protocol"
 )
 
+// maxLookups bounds the robots for which a renewal goes through the registry. With more, all brokers get it.
+const maxLookups = 8
+
 // leaseQuestion is a renewal on its way to the broker of some robots.
 type leaseQuestion struct {
 	Renewal leases.Renewal `json:"lease"`
@@ -56,18 +59,21 @@ func (rt *Router) findDestinations(ctx context.Context, robots []string) map[des
 	}
 	all := map[destination]bool{}
 	err := rt.Network.InspectUrgently(ctx, func(broker *overlay.Broker) {
-		if slices.ContainsFunc(remote, protocol.IsPattern) {
+		unplaced := slices.DeleteFunc(remote, func(robot string) bool {
+			id := broker.ReaderOf(robot)
+			if id != "" {
+				all[destination{broker: id}] = true
+			}
+			return id != ""
+		})
+		if len(unplaced) > maxLookups || slices.ContainsFunc(unplaced, protocol.IsPattern) {
 			for _, id := range broker.Reachable() {
 				all[destination{broker: id}] = true
 			}
 			return
 		}
-		for _, robot := range remote {
-			if id := broker.ReaderOf(robot); id != "" {
-				all[destination{broker: id}] = true
-			} else {
-				all[destination{robot: robot}] = true
-			}
+		for _, robot := range unplaced {
+			all[destination{robot: robot}] = true
 		}
 	})
 	if err != nil {

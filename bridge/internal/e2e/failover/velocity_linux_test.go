@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	callboard "callboard/clients/go"
 	"callboard/internal/testing/brokertest"
 	"callboard/internal/testing/rig"
 
@@ -25,7 +26,7 @@ func TestPlainVelocityEndsOnFullDisk(t *testing.T) {
 	})
 }
 
-func TestPlainVelocitySurvivesTakeover(t *testing.T) {
+func TestDetachedVelocitySurvivesTakeover(t *testing.T) {
 	for _, how := range []string{"killed", "ended", "switched", "frozen"} {
 		t.Run(how, func(t *testing.T) {
 			brokertest.EachSuccession(t, "pair", func(s *brokertest.Succession) {
@@ -36,4 +37,14 @@ func TestPlainVelocitySurvivesTakeover(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestSuccessorStopsALeasedVelocity(t *testing.T) {
+	brokertest.EachSuccession(t, allDeployments, func(s *brokertest.Succession) {
+		_, err := s.Connect(s.Active).Command(s.Ctx, callboard.Command{Robot: "r0", Name: "velocity", Args: []any{0.5}, TTL: 10})
+		s.Must(err)
+		s.AwaitSpeed(0.5)
+		s.FailOver()
+		s.AwaitSpeed(0)
+	})
 }
