@@ -145,8 +145,9 @@ class Client:
             raise self._error
 
     async def close(self) -> None:
-        """Ends it: what was handled is acknowledged, and the subscriptions of a random id end."""
+        """Ends it: its velocities stop, what was handled is acknowledged, and the subscriptions of a random id end."""
         if self._roamer and not self._over.is_set() and self._pid == os.getpid():
+            self._session.lease.end()
             await self._steps.leave()
             await self._roamer.stop()
             self._session.end(closed())
@@ -314,6 +315,8 @@ class Client:
         index: int | None = None,
         ttl: float | None = None,
         key: str | None = None,
+        detach: bool | None = None,
+        untimed: bool | None = None,
         reason: str | None = None,
         label: str | None = None,
     ) -> Any:
@@ -324,6 +327,10 @@ class Client:
         a lasting name that is unique for this client, it is carried out once,
         whatever becomes of connections and brokers meanwhile.
 
+        A velocity ends when the client closes, or its event loop is blocked for 3 s. With
+        detach it continues. Its duration, the fourth argument, counts the robot's time.
+        With untimed it counts real time, as a joystick needs.
+
         A reason makes a hold a lock-out. A label marks a hold, and a release with a
         label ends only the holds that have it.
 
@@ -331,9 +338,8 @@ class Client:
         for a pattern returns each robot's outcome in "robots", even if some have failed.
         """
         self._open()
-        fields = _fields(args=list(args) or None, interface=interface, index=index, ttl=ttl, key=key, reason=reason, label=label)
-        message = {"op": "command", "robot": robot, "name": name, **fields}
-        return await (self._session.tasks.ask(message, ttl) if key else self._session.request(message))
+        fields = _fields(args=list(args) or None, interface=interface, index=index, ttl=ttl, key=key, detach=detach, untimed=untimed, reason=reason, label=label)
+        return await self._session.request({"op": "command", "robot": robot, "name": name, **fields})
 
     @checked
     async def hold(self, robot: str, *, reason: str | None = None) -> HoldResult:

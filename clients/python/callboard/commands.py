@@ -116,9 +116,18 @@ class Commands:
         self._is_paused = False
         self._drain()
 
-    def attached(self, clock: object) -> None:
+    def set_clock(self, seconds: object) -> None:
+        """Takes the first reading of a new connection's clock."""
         self._clock = None
-        self.observe(clock)
+        self.observe(seconds)
+
+    def date(self, message: Message, issued: float | None = None) -> Message:
+        """Adds the connection's time for a local one, by default now."""
+        if not self._clock:
+            return message
+        return {**message, "issued": self._clock.at(time.monotonic() if issued is None else issued)}
+
+    def attached(self) -> None:
         self._is_attached = True
         self._parked.clear()
         self._queue = OrderedDict.fromkeys(sorted(self._queue, key=lambda call: call.number))
@@ -217,7 +226,7 @@ class Commands:
         m = call.message
         call.was_sent = True
         self._in_flight[m["id"]] = m.get("key")
-        self._send({**m, "issued": self._clock.at(call.issued)} if self._clock and m["op"] == "command" else m)
+        self._send(self.date(m, call.issued) if m["op"] == "command" else m)
 
 
 def is_superseded(error: CallboardError) -> bool:

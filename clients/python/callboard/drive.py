@@ -13,6 +13,7 @@ from .commands import is_overtaken, is_superseded
 from .errors import CallboardError, unavailable
 from .halts import cancelled_by, cancels, ends_motions, is_halt, share_robot
 from .hold import has_pattern, refused_by_hold, require_confirmed
+from .lease import WARN_INTERVAL
 from .messages import Message
 
 BOUND = 0.5  # s that a velocity outlasts the step that sent or extended it
@@ -23,7 +24,6 @@ LONGEST = 3600  # s, of a duration that a broker accepts
 STREAM_INTERVAL = 0.08  # s
 MAX_LANE_OVERLAP = 12
 STOP_TTL = 1.0  # s
-WARN_EVERY = 10.0  # s, for each robot
 TOO_SLOW = f"the loop did not renew it within {BOUND} s"
 TAKES_NO_PATTERN = "a live loop renews the velocity of each robot, so it takes no pattern; name each robot"
 RENEWED_LATE = "it was renewed too late, because the loop sends more commands than the connection carries"
@@ -37,7 +37,7 @@ _log = logging.getLogger("callboard")
 class _Velocity:
     device: Message  # the fields of a command that name it
     until: float  # the broker's deadline, if all extensions succeed
-    end: float  # of the duration that the controller gave
+    end: float  # of the duration that the controller gave, at real speed
     why: str = ""  # it is no longer extended
 
 
@@ -100,10 +100,10 @@ class Drive:
         for command in batch:  # only now, because a step's velocity replaces its earlier one
             self._advance(self._lanes[command["robot"]])
         for lane in self._lanes.values():
-            if (v := lane.running) and not lane.awaited and v.until < min(v.end, now + EXTEND_BELOW):
+            if (v := lane.running) and not lane.awaited and v.until < now + EXTEND_BELOW:
                 v.why = v.why or silent.get(lane.robot, "")
                 if not v.why:
-                    v.until = min(v.end, now + BOUND)
+                    v.until = now + BOUND
                     lane.latest = _Job({**v.device, "name": "extend", "args": []}, v, v.until)
                     self._send_job(lane, lane.latest)
 
@@ -133,10 +133,10 @@ class Drive:
         if name == "velocity" and (duration := _duration(args)):
             speeds = [*args, 0, 0][:3]
             device = {k: v for k, v in command.items() if k not in ("name", "args")}
-            v = _Velocity(device, now + min(duration, BOUND), now + duration)
-            job = _Job({**command, "args": speeds, "streamed": True}, v, v.until)
-            if duration == math.inf:
-                job.command["untimed"] = True
+            v = _Velocity(device, now + BOUND, now + duration)
+            job = _Job({**command, "args": speeds, "untimed": True, "streamed": True}, v, v.until)
+            if duration < math.inf:
+                job.command["ends_after"] = duration
             if not lane.running:
                 lane.confirmed_until = 0
             lane.running = v if any(speeds) else None
@@ -226,6 +226,8 @@ class Drive:
             lane.goal = False
         if isinstance(result, dict) and result.get("limited_by"):
             self._limited_by[lane.robot] = result["limited_by"]
+        if isinstance(result, dict) and result.get("finished") and lane.running is job.velocity:
+            lane.running = None
         if job.velocity and lane.running:
             self._confirm(lane, job)
 
@@ -271,7 +273,7 @@ class Drive:
 
     def _interrupt(self, lane: _Lane, why: str) -> None:
         self._interrupted[lane.robot] = why
-        if (now := time.monotonic()) - lane.warned >= WARN_EVERY:
+        if (now := time.monotonic()) - lane.warned >= WARN_INTERVAL:
             lane.warned = now
             _log.warning("callboard: the velocity of robot %r was interrupted: %s", lane.robot, why)
 

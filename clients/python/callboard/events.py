@@ -114,6 +114,14 @@ class Goal:
 
 
 @dataclass(slots=True)
+class Interrupted:
+    """A velocity of this client has ended, neither by its duration nor by a later command of this client. It is not sent again."""
+
+    robot: str
+    reason: str
+
+
+@dataclass(slots=True)
 class Failure:
     """An error that the broker reports later on. ended: the subscription is no more."""
 
@@ -182,4 +190,4 @@ class Stepped:
     limited: list[dict[str, Any]]
 
 
-Event = Union[Notification, Gap, Robot, Blind, Goal, Failure, Fault, Resubscribed, Attached, Stayed, Detached]
+Event = Union[Notification, Gap, Robot, Blind, Goal, Interrupted, Failure, Fault, Resubscribed, Attached, Stayed, Detached]

@@ -47,6 +47,8 @@ class CommandOptions(TypedDict, total=False):
     index: int | None
     ttl: float | None
     key: str | None
+    detach: bool | None
+    untimed: bool | None
     reason: str | None
     label: str | None
 

@@ -30,6 +30,7 @@ class Live:
     async def step(self, batch: list[Message]) -> tuple[list[Notification], int]:
         """Sends and empties the batch. Returns the next step's notifications, and the number skipped."""
         self._check()
+        self._session.lease.is_in_loop = True
         self._reader = self._reader or asyncio.create_task(self._read())
         self.drive.turn(batch, self._silent())
         batch.clear()
@@ -51,6 +52,7 @@ class Live:
             reader.cancel()
             await asyncio.wait([reader])
             await self.drive.halt()
+            self._session.lease.is_in_loop = False
 
     def _check(self) -> None:
         if error := self.drive.refusal or self._error:

@@ -73,7 +73,7 @@ _argument = _rule("a finite number, a string, True or False", lambda v: _is_fini
 _RULES: Mapping[str, Rule] = {
     **dict.fromkeys(["id", "condition", "robot", "name", "interface", "key", "queue", "world", "reason", "label"], _string),
     **dict.fromkeys(["client", "token"], _optional_string),
-    **dict.fromkeys(["anonymous", "compression", "cbor", "initial", "messages", "confirm"], _boolean),
+    **dict.fromkeys(["anonymous", "compression", "cbor", "initial", "messages", "confirm", "detach", "untimed"], _boolean),
     **dict.fromkeys(["choose", "accepted", "progress", "handler"], _callback),
     **dict.fromkeys(["min_interval", "for_", "ttl", "time", "timeout"], _seconds),
     **dict.fromkeys(["connect_timeout", "ack_count", "ack_bytes", "ack_delay", "queue_count", "queue_bytes"], _amount),

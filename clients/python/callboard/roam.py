@@ -6,7 +6,7 @@ import random
 from dataclasses import dataclass, field
 from typing import Any, Awaitable, Callable
 
-from .connection import Connection, dial, race
+from .connection import MOVING, Connection, dial, race
 from .errors import CallboardError, closed, unavailable
 from .events import Detached, Event, Stayed
 from .logs import report
@@ -238,7 +238,7 @@ class Roamer:
             return connection.over
         if self._current:
             old, self._current = self._current, None
-            old.close()
+            old.close(reason=MOVING)
             self._session.detach(old)
         answer: asyncio.Future[CallboardError | None] = self._loop.create_future()
         timeout = self._config.connect_timeout
@@ -378,6 +378,7 @@ class Roamer:
         self._clear()
         if self.first and not self.first.done():
             self.first.set_exception(error)
+        self._session.lease.end()
         if self._current:
             self._current.close()
             self._session.detach(self._current)

@@ -10,9 +10,10 @@ from .belief import HANDLED, RECEIVED, Belief, apply, within_limits
 from .commands import Commands
 from .connection import Connection
 from .errors import CallboardError, unavailable
-from .events import PREVIOUS_SESSION, Attached, Blind, BlindCause, Event, Failure, Fault, Gap, Goal, Match, Notification, Resubscribed, Robot, State, Stepped, Subscribed
+from .events import PREVIOUS_SESSION, Attached, Blind, BlindCause, Event, Failure, Fault, Gap, Goal, Interrupted, Match, Notification, Resubscribed, Robot, State, Stepped, Subscribed
 from .eviction import group_of
 from .identity import Identity
+from .lease import Lease
 from .logs import report
 from .messages import Message, check_size, malformed, read
 from .native import json_copy
@@ -46,7 +47,8 @@ class Session:
         self._robots = Robots(config.resume or State())
         self._belief = None if config.anonymous else Belief({})  # None: not reported
         self._sequences = Sequences()
-        self._commands = Commands(self.send)
+        self._commands = Commands(self._send_call)
+        self.lease = Lease(self.send, self._commands.date)
         self._requests = Requests(self._commands)
         self.tasks = Tasks(self.send, not config.anonymous, self._commands, config.cbor)
         self.servers = Servers(self.send, not config.anonymous, config.cbor)
@@ -111,10 +113,14 @@ class Session:
         if self._connection:
             self._connection.send(message)
 
+    def _send_call(self, message: Message) -> None:
+        self.lease.note_sent(message)
+        self.send(message)
+
     def hello(self, connection: Connection, welcomed: Callable[[], None]) -> None:
         """Says hello; welcomed is called once the broker has taken this client."""
         self._connection, self._welcomed = connection, welcomed
-        message: Message = {"op": "hello", "clock": True, **self._identity.hello(), **self.publisher.hello()}
+        message: Message = {"op": "hello", "clock": True, **self._identity.hello(), **self.publisher.hello(), **self.lease.hello()}
         if self._identity.session:
             message |= {"session": self._identity.session, "num": self._sequences.hello(), "away": sorted(self._robots.come.away)}
         if self.client:
@@ -154,6 +160,7 @@ class Session:
         if self._connection is not connection:
             return
         self._acks.stop()
+        self.lease.pause()
         self._connection = None
         self.greeted = self.attached = False
         self._commands.detached()
@@ -254,8 +261,13 @@ class Session:
 
     async def request(self, message: Message) -> Any:
         """Sends a command or list once attached, and returns its reply's result."""
-        check_size(message)
-        return await self._requests.ask(message)
+        if message.get("key"):
+            result = await self.tasks.ask(message, message.get("ttl"))
+        else:
+            check_size(message)
+            result = await self._requests.ask(message)
+        self.lease.warn_of_result(message, result)
+        return result
 
     # What the broker says.
 
@@ -284,6 +296,8 @@ class Session:
                 "robot": self._robot,
                 "blind": self._blind,
                 "goal": self._goal,
+                "driving": lambda m, _: self.lease.note_driving(m),
+                "interrupted": self._interrupted,
                 "seen": self._seen,
                 "reply": self._replied,
                 "error": self._failed,
@@ -298,6 +312,8 @@ class Session:
             if take := takes.get(m["op"]):  # what else a newer broker may say is nothing
                 take(m, size)
         except CallboardError as error:
+            if error.code == "taken_over":
+                self.lease.end()
             connection.end(error)
 
     def _heartbeat(self, m: Message, size: int) -> None:
@@ -330,7 +346,9 @@ class Session:
                 self._forget(s)
         self._tell(Attached(self._connection.url, m["broker"], m["session"], int(m["attachment"]), resumed))
         self.tasks.attached()
-        self._commands.attached(m.get("clock"))
+        self._commands.set_clock(m.get("clock"))
+        self.lease.renew()
+        self._commands.attached()
         self.publisher.attached(self._connection)
         if self.client:
             self._acks.flush(False)
@@ -380,6 +398,11 @@ class Session:
 
     def _goal(self, m: Message, size: int) -> None:
         self._push(Item(Goal(m["robot"], m["state"], m.get("paused_by") or [], m.get("reason") or ""), size))
+
+    def _interrupted(self, m: Message, size: int) -> None:
+        event = Interrupted(m["robot"], m.get("reason") or "")
+        self.lease.warn_of_interruption(event.robot, event.reason)
+        self._keep(Item(event, size))
 
     def _robot(self, m: Message, size: int) -> None:
         item = Item(Robot(m["robot"], m.get("source") or "", m["state"], m.get("since") or 0, m.get("device"), m.get("lost")), size)
