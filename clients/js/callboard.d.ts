@@ -130,6 +130,13 @@ export interface Blind {
   causes: BlindCause[];
 }
 
+/** A velocity of this client has ended, neither by its duration nor by a later command of this client. It is not sent again. */
+export interface Interrupted {
+  type: "interrupted";
+  robot: string;
+  reason: string;
+}
+
 /** The connection's latest goal for a robot has changed. */
 export interface Goal {
   type: "goal";
@@ -206,7 +213,7 @@ export interface Detached {
   error: CallboardError;
 }
 
-export type Event = Notification | Gap | Robot | Blind | Goal | Failure | Fault | Resubscribed | Attached | Stayed | Detached;
+export type Event = Notification | Gap | Robot | Blind | Goal | Interrupted | Failure | Fault | Resubscribed | Attached | Stayed | Detached;
 
 /** How the connection is. It ends with the last three; connect() begins again. */
 export type Status =
@@ -338,6 +345,10 @@ export interface Command {
   ttl?: number;
   /** A lasting name, unique for this client: it is carried out once, whatever becomes of connections and brokers meanwhile. */
   key?: string;
+  /** The velocity continues after the client has closed, or its event loop is blocked. */
+  detach?: boolean;
+  /** The velocity's duration counts real time instead of the robot's, as a joystick needs. */
+  untimed?: boolean;
   /** Makes a hold a lock-out. Up to 256 bytes. */
   reason?: string;
   /** Marks a hold. A release with a label ends only the holds that have it. Up to 64 bytes. */
@@ -345,7 +356,7 @@ export interface Command {
 }
 
 /** A command that is sent with a step. */
-export type StepCommand = Omit<Command, "ttl" | "key" | "reason" | "label">;
+export type StepCommand = Omit<Command, "ttl" | "key" | "detach" | "untimed" | "reason" | "label">;
 
 /** One step of a simulation, or of live robots. */
 export interface Step {
@@ -422,7 +433,7 @@ export class Client {
 
   /** Attaches, and again whenever the connection is lost. While it waits, it tries at once. */
   connect(): void;
-  /** Ends it: what was handled is acknowledged, and the subscriptions of a random id end. */
+  /** Ends it: its velocities stop, what was handled is acknowledged, and the subscriptions of a random id end. Until connect(), calls fail with closed. */
   close(): void;
 
   readonly status: Status;

@@ -87,7 +87,7 @@ export class Client extends Emitter {
   state() { return this.#session.state(); }
 
   connect() {
-    this.#session.publisher.reopen();
+    this.#session.reopen();
     this.#roamer.start();
   }
 
@@ -146,8 +146,7 @@ export class Client extends Emitter {
   async command(command, options = {}, ...surplus) {
     command = checked(shapes.command, command, surplus);
     const { signal } = checked(shapes.commandOptions, options);
-    const message = { op: "command", ...command };
-    return command.key ? this.#session.tasks.ask(message, { ttl: command.ttl, signal }) : this.#session.request(message, signal);
+    return this.#session.request({ op: "command", ...command }, signal);
   }
 
   async hold(robot, options = {}, ...surplus) {
@@ -178,10 +177,14 @@ export class Client extends Emitter {
 
   async request(queue, body, options = {}, ...surplus) {
     const { key, ...others } = checked(shapes.request, options, surplus);
+    this.#session.requireOpen();
     return this.#session.tasks.ask({ op: "request", queue, body: body ?? null, key }, others);
   }
 
-  serve(queue, handler, options = {}, ...surplus) { return this.#session.servers.serve(queue, handler, checked(shapes.serve, options, surplus)); }
+  serve(queue, handler, options = {}, ...surplus) {
+    this.#session.requireOpen();
+    return this.#session.servers.serve(queue, handler, checked(shapes.serve, options, surplus));
+  }
 
   async list(what, options = {}, ...surplus) { return (await this.listPartial(what, options, ...surplus)).items; }
   async listPartial(what, options = {}, ...surplus) { return this.#session.request({ op: "list", what }, checked(shapes.list, options, surplus).signal); }

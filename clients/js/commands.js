@@ -13,7 +13,7 @@ const keepClock = 30; // s that a reading is preferred to newer ones
 
 /**
  * @typedef {{op: string, id: string, key?: string, robot?: string, name?: string, interface?: string, index?: number,
- *   args?: unknown[], ttl?: number, issued?: number, untimed?: boolean}} Message
+ *   args?: unknown[], ttl?: number, issued?: number, untimed?: boolean, detach?: boolean}} Message
  */
 /**
  * A command or list.
@@ -152,10 +152,22 @@ export class Commands {
     this.#drain();
   }
 
-  /** @param {unknown} clock of the welcome */
-  attached(clock) {
+  /** @param {unknown} seconds the first reading of a new connection's clock */
+  setClock(seconds) {
     this.#clock = null;
-    this.observe(clock);
+    this.observe(seconds);
+  }
+
+  /**
+   * Adds the connection's time for a local one.
+   * @template {object} M
+   * @param {M} message
+   * @param {number} issued
+   * @returns {M}
+   */
+  date(message, issued = now()) { return this.#clock ? { ...message, issued: clockAt(this.#clock, issued) } : message; }
+
+  attached() {
     this.#isAttached = true;
     this.#parked.clear();
     this.#queue = new Set([...this.#queue].sort((a, b) => a.number - b.number));
@@ -255,7 +267,7 @@ export class Commands {
     const m = call.message;
     call.wasSent = true;
     this.#inFlight.set(m.id, m.key);
-    this.#send(this.#clock && m.op === "command" ? { ...m, issued: clockAt(this.#clock, call.issued) } : m);
+    this.#send(m.op === "command" ? this.date(m, call.issued) : m);
   }
 }
 

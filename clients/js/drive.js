@@ -2,6 +2,7 @@ import { isOvertaken, isSuperseded } from "./commands.js";
 import { CallboardError, unavailable } from "./errors.js";
 import { cancelledBy, cancels, endsMotions, isHalt, shareRobot } from "./halts.js";
 import { hasPattern, refusedByHold, requireConfirmed } from "./hold.js";
+import { warnInterval } from "./lease.js";
 
 const bound = 0.5; // s that a velocity outlasts the step that sent or extended it
 const extendBelow = 0.45; // s left
@@ -11,17 +12,16 @@ const longest = 3600; // s, of a duration that a broker accepts
 const streamInterval = 0.08; // s
 const maxLaneOverlap = 12;
 const stopTTL = 1; // s
-const warnEvery = 10; // s, for each robot
 const tooSlow = `the loop did not renew it within ${bound} s`;
 const takesNoPattern = "a live loop renews the velocity of each robot, so it takes no pattern; name each robot";
 const renewedLate = "it was renewed too late, because the loop sends more commands than the connection carries";
 
-/** @typedef {import("./callboard.js").Command & {untimed?: boolean, streamed?: boolean}} Command */
+/** @typedef {import("./callboard.js").Command & {ends_after?: number, streamed?: boolean}} Command */
 /**
  * @typedef {object} Velocity
  * @property {number | undefined} index of its device
  * @property {number} until the broker's deadline, if all extensions succeed
- * @property {number} end of the duration that the controller gave
+ * @property {number} end of the duration that the controller gave, at real speed
  * @property {string} why it is no longer extended
  */
 /**
@@ -88,10 +88,10 @@ export class Drive {
     for (const lane of lanes) this.#advance(lane); // only now, because a step's velocity replaces its earlier one
     for (const lane of this.#lanes.values()) {
       const v = lane.running;
-      if (!v || lane.awaited || v.until >= Math.min(v.end, time + extendBelow)) continue;
+      if (!v || lane.awaited || v.until >= time + extendBelow) continue;
       v.why ||= silent.get(lane.robot) ?? "";
       if (v.why) continue;
-      v.until = Math.min(v.end, time + bound);
+      v.until = time + bound;
       lane.latest = { command: { robot: lane.robot, index: v.index, name: "extend" }, velocity: v, until: v.until };
       this.#sendJob(lane, lane.latest);
     }
@@ -129,12 +129,12 @@ export class Drive {
     const lasts = name === "velocity" ? duration(args) : 0;
     if (lasts) {
       const speeds = [...args, 0, 0].slice(0, 3);
-      const velocity = { index, until: time + Math.min(lasts, bound), end: time + lasts, why: "" };
+      const velocity = { index, until: time + bound, end: time + lasts, why: "" };
       if (!lane.running) lane.confirmedUntil = 0;
       lane.running = speeds.some(Boolean) ? velocity : null;
       const last = lane.jobs.at(-1)?.velocity;
       if (last && last.index === index) lane.jobs.pop(); // it would be replaced at once
-      this.#queue(lane, { command: { ...command, args: speeds, streamed: true, ...lasts === Infinity && { untimed: true } }, velocity, until: velocity.until });
+      this.#queue(lane, { command: { ...command, args: speeds, untimed: true, streamed: true, ...lasts < Infinity && { ends_after: lasts } }, velocity, until: velocity.until });
       return lane;
     }
     if (["stop", "goto", "goal"].includes(name)) {
@@ -230,6 +230,7 @@ export class Drive {
     if (hasPattern(command)) requireConfirmed(result);
     if (["velocity", "stop"].includes(command.name) && command.index === undefined && lane.latest === job) lane.goal = false;
     if (result?.limited_by) this.#limitedBy.set(lane.robot, result.limited_by);
+    if (result?.finished && lane.running === velocity) lane.running = null;
     if (velocity && lane.running) this.#confirm(lane, job);
   }
 
@@ -282,7 +283,7 @@ export class Drive {
    */
   #interrupt(lane, why) {
     this.#interrupted.set(lane.robot, why);
-    if (now() - lane.warned < warnEvery) return;
+    if (now() - lane.warned < warnInterval) return;
     lane.warned = now();
     console.warn(`callboard: the velocity of robot "${lane.robot}" was interrupted: ${why}`);
   }

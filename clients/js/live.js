@@ -31,7 +31,7 @@ export class Live {
    */
   constructor(session, first) {
     this.#session = session;
-    this.#drive = new Drive(async (command) => session.request({ op: "command", ...command }), (command) => session.mayOverlap(command), () => session.isBacklogged);
+    this.#drive = new Drive((command) => session.request({ op: "command", ...command }), (command) => session.mayOverlap(command), () => session.isBacklogged);
     for (const n of first) this.#add(n);
   }
 
@@ -43,6 +43,7 @@ export class Live {
   async step(events, batch) {
     this.#check();
     if (this.#wasLeft) this.#reenter();
+    this.#session.lease.isInLoop = true;
     this.#reader ??= this.#read(events);
     this.#drive.turn(batch, this.#silent());
     for (const due = now() + idle; ;) {
@@ -69,6 +70,7 @@ export class Live {
     this.#wasLeft = true;
     this.#error = error; // the end of the stream is none
     await this.#drive.halt();
+    this.#session.lease.isInLoop = false;
   }
 
   /** Skips the readings that have waited since the last loop, because they may be of any age. */

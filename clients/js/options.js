@@ -97,7 +97,7 @@ export const shapes = {
   subscribe: { call: "subscribe", rules: subscription, required: ["condition"] },
   handlers: { call: "subscribe handlers", rules: { notify: callback, changed: callback, error: callback }, instances: true },
   update: { call: "update", rules: subscription },
-  command: { call: "command", rules: { ...stepCommand, ttl: seconds, key: string, reason: string, label: string }, required: ["robot", "name"] },
+  command: { call: "command", rules: { ...stepCommand, ttl: seconds, key: string, detach: boolean, untimed: boolean, reason: string, label: string }, required: ["robot", "name"] },
   commandOptions: { call: "command options", rules: { signal } },
   holdOptions: { call: "hold options", rules: { reason: string, signal } },
   stepCommand: { call: "step.command", rules: stepCommand, required: ["robot", "name"] },
@@ -115,7 +115,7 @@ export const shapes = {
   on: {
     call: "on", local: true, required: ["type", "handler"],
     rules: {
-      type: choice("notification", "gap", "robot", "blind", "goal", "failure", "fault", "resubscribed", "attached", "stayed", "detached", "status"),
+      type: choice("notification", "gap", "robot", "blind", "goal", "interrupted", "failure", "fault", "resubscribed", "attached", "stayed", "detached", "status"),
       handler: rule("a function", (v) => typeof v === "function"),
     },
   },

@@ -1,5 +1,5 @@
 import { CallboardError, unavailable } from "./errors.js";
-import { Connection, race } from "./connection.js";
+import { Connection, moving, race } from "./connection.js";
 import { brokerURL } from "./roster.js";
 import { Listener, sideWait } from "./sides.js";
 
@@ -199,7 +199,7 @@ export class Roamer {
     if (this.#current) {
       const old = this.#current;
       this.#current = null;
-      old.close();
+      old.close(undefined, moving);
       this.#session.detach(old);
     }
     return new Promise((resolve) => {

@@ -2,6 +2,7 @@ import { Acknowledger } from "./acks.js";
 import { Belief, apply, retract, withinLimits } from "./belief.js";
 import { Commands } from "./commands.js";
 import { CallboardError, unavailable } from "./errors.js";
+import { Lease } from "./lease.js";
 import { checkSize, isBelief, isState, previousSession, read } from "./messages.js";
 import { Publisher } from "./publish.js";
 import { Requests, requestPrefix } from "./requests.js";
@@ -24,12 +25,15 @@ export class Session {
   greeted = false; // hello was said over the connection
   attached = false; // and answered
   welcome = null; // the last one
+  /** @type {CallboardError | null} why the client has ended, until it connects again */
+  #endedBy = null;
   keepsBacklog = false; // an earlier process took notifications, so unread ones are neither acknowledged nor dropped
   subscriptions = new Map();
   /** @type {Set<string>} the IDs of the subscriptions that have a `notify` handler */
   withHandler = new Set();
   terms = new Terms();
   publisher = new Publisher(randomId());
+  lease = new Lease((m) => this.send(m), (m) => this.#commands.date(m));
   tasks;
   servers;
   #config;
@@ -46,7 +50,10 @@ export class Session {
   #random = false; // nobody comes back to the client id
   #sequences = new Sequences();
   #stored = new Map(); // id → spec, that a stored session has and nobody has asked for yet
-  #commands = new Commands((m) => this.send(m));
+  #commands = new Commands((m) => {
+    this.lease.noteSent(m);
+    this.send(m);
+  });
   #requests = new Requests(this.#commands);
   #acks;
 
@@ -118,6 +125,7 @@ export class Session {
   hello(connection, welcomed) {
     this.#connection = connection;
     this.#welcomed = welcomed;
+    connection.suspending = () => this.lease.suspend();
     this.#belief?.forget(this.#stored.keys(), this.subscriptions.size === 0);
     this.#stored.clear();
     connection.send(this.#hello(connection.url));
@@ -135,7 +143,7 @@ export class Session {
     const term = this.terms.of(url);
     return {
       op: "hello", clock: true, announce: true, ...this.#who(), ...(token && { token }), ...(term && { term }), ...(window && { window }), ...(linger && { linger }),
-      ...(subscriptions.length > 0 && { subscriptions, blind: true }), ...(tasks.length > 0 && { tasks }), ...this.publisher.hello(),
+      ...(subscriptions.length > 0 && { subscriptions, blind: true }), ...(tasks.length > 0 && { tasks }), ...this.publisher.hello(), ...this.lease.hello(),
     };
   }
 
@@ -187,6 +195,7 @@ export class Session {
   detach(connection) {
     if (this.#connection !== connection) return;
     this.#acks.stop();
+    this.lease.pause();
     this.#connection = null;
     this.greeted = this.attached = false;
     this.save();
@@ -200,6 +209,7 @@ export class Session {
 
   /** The client has ended: what waits is answered. */
   end(error) {
+    this.#endedBy = error;
     this.#requests.end(error);
     this.publisher.end(error);
     this.tasks.end(error);
@@ -208,8 +218,21 @@ export class Session {
     this.#fresh = true; // connect takes it back
   }
 
+  /** Accepts calls again after an end. */
+  reopen() {
+    this.#endedBy = null;
+    this.publisher.reopen();
+  }
+
+  /** Throws if the client has ended, because nothing would answer a call. */
+  requireOpen() { if (this.#endedBy) throw this.#endedBy; }
+
+  /** Like requireOpen, for a change of subscriptions. After a refusal or takeover, that waits for the next connect. */
+  requireUnclosed() { if (this.#endedBy?.code === "closed") throw this.#endedBy; }
+
   /** The last words over a connection. @returns {string} the reason to close it with */
   farewell() {
+    this.lease.end();
     if (!this.attached) return "";
     if (this.#random) for (const id of this.subscriptions.keys()) this.send({ op: "unsubscribe", id });
     if (this.#identity.client) this.#acks.flush(true);
@@ -226,6 +249,7 @@ export class Session {
     }
     checkSize({ op: "subscribe", ...spec });
     while (this.subscriptions.get(id)?.ending) await this.subscriptions.get(id).done;
+    this.requireUnclosed();
     if (this.subscriptions.has(id)) throw new CallboardError({ code: "conflict", message: `subscription "${id}" is in use`, id });
     const s = this.#stored.delete(id) ? this.#restored(spec, handlers) : new Subscription(this, spec, handlers);
     this.subscriptions.set(id, s);
@@ -256,9 +280,12 @@ export class Session {
   get isBacklogged() { return this.#commands.isBacklogged; }
 
   /** Sends a command or list once attached, and resolves with its reply. */
-  request(message, signal) {
+  async request(message, signal) {
+    this.requireOpen();
     checkSize(message);
-    return this.#requests.ask(message, signal);
+    const result = await (message.key ? this.tasks.ask(message, { ttl: message.ttl, signal }) : this.#requests.ask(message, signal));
+    this.lease.warnOfResult(message, result);
+    return result;
   }
 
   /** Takes what the broker sends. */
@@ -267,6 +294,7 @@ export class Session {
     const broken = (why) => this.#connection.end(new CallboardError({ code: "bad_message", message: `the broker violated the protocol: ${why}` }));
     if (wrong) return broken(wrong);
     if (Math.max(this.#sequences.size, this.#robots.come.seen.size) > maxSources) return broken(`more than ${maxSources} sources`);
+    this.lease.renewIfDue();
     if (m.op === "announce") return this.#connection.expect(m.bytes);
     if (!this.attached) {
       if (m.op === "welcome") return this.#taken(m);
@@ -283,6 +311,8 @@ export class Session {
       case "robot": return this.#robot(m, size);
       case "blind": return this.#blind(m, size);
       case "goal": return this.#push({ event: { type: "goal", robot: m.robot, state: m.state, paused_by: m.paused_by ?? [], reason: m.reason ?? "" }, size });
+      case "driving": return this.lease.noteDriving(m.robots ?? []);
+      case "interrupted": return this.#interrupted({ type: "interrupted", robot: m.robot, reason: m.reason ?? "" }, size);
       case "seen": return this.#seen(m);
       case "reply": return this.#replied(m);
       case "error": return this.#failed(new CallboardError(m), size);
@@ -321,7 +351,9 @@ export class Session {
     this.attached = true;
     for (const s of [...this.subscriptions.values()]) s.welcomed();
     this.tasks.attached();
-    this.#commands.attached(m.clock);
+    this.#commands.setClock(m.clock);
+    this.lease.renew();
+    this.#commands.attached();
     this.publisher.attached(this.#connection);
     this.#tell({ type: "attached", url: this.#connection.url, broker: m.broker, session: m.session, attachment: m.attachment, resumed });
     if (this.#identity.client) this.#acks.flush(false);
@@ -380,6 +412,15 @@ export class Session {
     if (changed.length === 0) return;
     if (this.#queue.fits(size)) for (const s of changed) s.blinded(causes); // first, for it may be handled at once
     this.#push({ event: { type: "blind", ids: changed.map((s) => s.id), causes }, size });
+  }
+
+  /**
+   * @param {import("./callboard.js").Interrupted} event
+   * @param {number} size
+   */
+  #interrupted(event, size) {
+    this.lease.warnOfInterruption(event);
+    this.#keep({ event, size });
   }
 
   #robot(m, size) {
@@ -501,7 +542,9 @@ export class Session {
     const { attachment } = error;
     const known = attachment <= this.#identity.attachment;
     this.#identity.attachment = Math.max(this.#identity.attachment, attachment);
-    return known || this.#ours() ? error : takenOver(error);
+    if (known || this.#ours()) return error;
+    this.lease.end();
+    return takenOver(error);
   }
 }
 

@@ -42,6 +42,7 @@ export class Subscription {
   /** Waits for its turn, asks for a change and resolves with the broker's answer. */
   async change(kind, changes = {}) {
     while (this.#change) await this.#change.done;
+    this.#session.requireUnclosed();
     if (kind !== "subscribe" && !this.confirmed) throw this.#none();
     const answer = new Promise((resolve, reject) => {
       this.#change = { kind, changes, sent: false, resolve, reject };

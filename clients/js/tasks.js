@@ -137,6 +137,6 @@ export class Tasks {
 /** Calls f after so many seconds, or the most that timers take. */
 export function after(seconds, f) { return setTimeout(f, Math.min(seconds * 1000, maxTimer)); }
 
-function randomKey() {
+export function randomKey() {
   return Array.from(crypto.getRandomValues(new Uint8Array(12)), (b) => b.toString(16).padStart(2, "0")).join("");
 }

@@ -19,7 +19,7 @@ const client = new Client({
 });
 
 let held = null; // {promise, release}
-const names = ["notification", "gap", "robot", "blind", "goal", "failure", "fault", "resubscribed", "attached", "stayed", "detached"];
+const names = ["notification", "gap", "robot", "blind", "goal", "interrupted", "failure", "fault", "resubscribed", "attached", "stayed", "detached"];
 const printEvent = ({ type, error, trial, ...fields }) => print({ event: type, ...fields, trial: trial || undefined });
 const isNumbered = ({ type }) => type === "notification" || type === "gap";
 
@@ -151,6 +151,12 @@ const actions = {
     held = null;
   },
   close: async () => client.close(),
+  after_close: async ({ calls: later }) => {
+    await null; // so that the end waits for this call
+    client.close();
+    for (const one of later) await call(one);
+  },
+  block: () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0),
 };
 const shown = ({ id, sources, robots, warning }) => ({ id, sources, robots, warning: warning || undefined });
 
@@ -162,6 +168,7 @@ async function call({ tag, do: name, args }) {
   }
 }
 
+process.once("SIGINT", () => client.close());
 client.connect();
 for (let m = await read(); m; m = await read()) {
   const done = call(m);

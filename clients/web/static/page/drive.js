@@ -6,7 +6,7 @@ import { Stick } from "./stick.js";
 import { text } from "./text.js";
 
 const period = 200; // ms between commands while a key, a button or the stick is held
-const lasts = 1; // s that a velocity holds: a page that is gone drives nothing
+const lasts = 1; // s of real time that a velocity holds: a page that is gone drives nothing
 const ttl = 1; // s
 const stop = { name: "stop", args: [] }; // without a ttl: a late stop must still arrive
 
@@ -221,7 +221,7 @@ export class Drive extends Emitter {
     }
     const vx = drive * Number(byId("drive-speed").value);
     const vyaw = (turn * Number(byId("drive-turn").value) * Math.PI) / 180;
-    return this.#command([{ name: "velocity", args: [vx, 0, vyaw, lasts], ttl }], text.drive.moves(vx, (vyaw * 180) / Math.PI));
+    return this.#command([{ name: "velocity", args: [vx, 0, vyaw, lasts], ttl, untimed: true }], text.drive.moves(vx, (vyaw * 180) / Math.PI));
   }
 
   #stop(options) {
