@@ -32,7 +32,7 @@ class Engine {
   explicit Engine(Config config)
       : config_(std::move(config)),
         network_(open_network(config_.ca_file)),
-        session_(config_, random_id(), monotonic_seconds()),
+        session_(config_, random_id(), random_id(), monotonic_seconds()),
         roamer_(config_, network_, session_),
         thread_([this] { run(); }) {}
 
@@ -135,7 +135,7 @@ class Engine {
   }
 
   // Completes the closing handshakes before next or a waiting call reports the close: the program may then exit,
-  // and a broker that misses the close frame ends its plain velocities. The caller holds the mutex.
+  // and a broker that misses the close frame keeps the session of a random ID. The caller holds the mutex.
   void stop() {
     roamer_.close_connections();
     network_.drain();

@@ -70,6 +70,8 @@ inline Json command_message(const std::string& robot, const std::string& name, c
       {"index", is_index, "a whole number from 0 to 65535"},
       {"ttl", is_seconds, "seconds, 0 or more"},
       {"key", is_name, "a string that is not empty"},
+      {"detach", is_boolean, "true or false"},
+      {"untimed", is_boolean, "true or false"},
       {"reason", is_string, "a string"},
       {"label", is_string, "a string"},
   });

@@ -2,37 +2,15 @@
 
 #include <list>
 
-#include "halts.hpp"
-#include "link.hpp"
+#include "lease.hpp"
 
 namespace callboard::detail {
-
-// BrokerClock gives a lower bound on the clock of one connection, in s.
-class BrokerClock {
- public:
-  bool known() const { return reading_ > 0; }
-  double at(double local) const { return reading_ + (local - read_at_) - std::abs(local - read_at_) * max_drift; }
-
-  // Keeps the reading, unless a recent one was delayed less.
-  void observe(double reading, double now) {
-    const bool better = !known() || now - read_at_ > max_age || reading > at(now);
-    if (reading <= 0 || !better) return;
-    reading_ = reading;
-    read_at_ = now;
-  }
-
- private:
-  static constexpr double max_drift = 200e-6;
-  static constexpr double max_age = 30;
-  double reading_ = 0;
-  double read_at_ = 0;
-};
 
 // Requests sends commands and lists in the order of their calls, and answers each call once.
 // It queues those that the broker would refuse.
 class Requests {
  public:
-  Requests(Link& link, bool anonymous) : link_(link), anonymous_(anonymous) {}
+  Requests(Link& link, Lease& lease, bool anonymous) : link_(link), lease_(lease), anonymous_(anonymous) {}
 
   bool empty() const { return requests_.empty(); }
   bool awaits_replies() const {
@@ -41,8 +19,6 @@ class Requests {
 
   // Keeps the queue off a connection that is about to be replaced.
   void set_paused(bool paused) { paused_ = paused; }
-
-  void observe_clock(const Json& message) { clock_.observe(number_field(message, "clock"), link_.now); }
 
   Reply ask(Json message) {
     const std::string key = string_field(message, "key");
@@ -67,9 +43,7 @@ class Requests {
     return keys;
   }
 
-  void attach(const Json& welcome) {
-    clock_ = {};
-    observe_clock(welcome);
+  void attach() {
     paused_ = false;
     tick();
     for (Request& request : requests_) {
@@ -179,9 +153,8 @@ class Requests {
   }
 
   void send(Request& request) {
-    Json message = request.message;
-    if (clock_.known() && !request.is_list()) message["issued"] = clock_.at(request.issued);
-    link_.send(message);
+    lease_.note_sent(request.message);
+    link_.send(request.is_list() ? request.message : link_.clock.date(request.message, request.issued));
     request.sent = true;
     request.in_flight = true;
   }
@@ -208,7 +181,8 @@ class Requests {
     return {{"items", field(reply, "result")}, {"unlisted", unlisted.is_null() ? Json::array() : unlisted}};
   }
 
-  static void resolve(Request& request, Json result) {
+  void resolve(Request& request, Json result) {
+    lease_.warn_of_result(request.message, result);
     std::string problem = takes_pattern(request.message) ? unconfirmed_part(result) : "";
     const bool lacks_lock_out = is_lock_out(request.message) && field(result, "locked_out") != true;
     if (problem.empty() && lacks_lock_out) problem = "the broker did not confirm the lock-out, so any release may end the hold";
@@ -217,9 +191,9 @@ class Requests {
   }
 
   Link& link_;
+  Lease& lease_;
   bool anonymous_;
   bool paused_ = false;
-  BrokerClock clock_;
   std::list<Request> requests_;
   std::uint64_t counter_ = 0;
 };

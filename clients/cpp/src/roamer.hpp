@@ -86,7 +86,8 @@ class Roamer {
     link_.unwritten = current_.socket->unwritten;
   }
 
-  void disconnect(const std::string& reason = "") {
+  // With either reason, "moving" or "lost", the lease can continue on the next connection.
+  void disconnect(const std::string& reason) {
     flush();
     current_.close(reason);
     session_.detach();
@@ -112,7 +113,8 @@ class Roamer {
     if (!ending) ending = check_current();
     if (!ending) return;
     const bool was_attached = link_.attached;
-    disconnect("lost");  // the broker then ends the connection's plain velocities
+    if (ending->code == "taken_over") session_.lease.end();
+    disconnect("lost");
     if (was_attached) report_loss(*ending);
     else note_failure(current_.url, *ending);
   }
@@ -154,7 +156,7 @@ class Roamer {
   void start_move() {
     const bool already_there = current_.socket && current_.url == next_move_->url;
     if (already_there && greeting()) return;
-    if (greeting()) disconnect();
+    if (greeting()) disconnect("moving");
     close_candidates();
     if (attempt_ && attempt_->move) fail_move({"overtaken", overtaken});
     if (already_there) next_move_->answer.resolve(nullptr);
@@ -193,7 +195,7 @@ class Roamer {
   }
 
   void greet(Connection& winner) {
-    if (current_.socket) disconnect();
+    if (current_.socket) disconnect("moving");
     current_ = {winner.url, std::exchange(winner.socket, nullptr), link_.now};
     for (const Connection& other : candidates_) {
       if (other.socket) attempt_->untried.push_back(other.url);

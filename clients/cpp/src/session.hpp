@@ -11,11 +11,12 @@ namespace callboard::detail {
 // Session is the state that outlives connections. It has no socket, thread or clock.
 class Session {
  public:
-  Session(const Config& config, const std::string& random_id, double now)
+  Session(const Config& config, const std::string& random_id, std::string lease_name, double now)
       : roster(config),
         inbox(config, link),
         subscriptions(field(config.resume, "subscriptions"), link, inbox),
-        requests(link, config.anonymous),
+        lease(link, std::move(lease_name), config.quiet),
+        requests(link, lease, config.anonymous),
         publisher(link, random_id),
         config_(config),
         identity_(config, random_id) {
@@ -27,6 +28,7 @@ class Session {
   Roster roster;
   Inbox inbox;
   Subscriptions subscriptions;
+  Lease lease;
   Requests requests;
   Publisher publisher;
   double heartbeat = 0;  // s
@@ -59,6 +61,7 @@ class Session {
     Json hello = basic_hello(url);
     hello["clock"] = true;
     publisher.greet(hello);
+    lease.greet(hello);
     if (!config_.anonymous) {
       hello.update(identity_.greet(link.now));
       hello.update(progress);
@@ -98,6 +101,7 @@ class Session {
   void tick() {
     inbox.tick();
     subscriptions.tick();
+    lease.tick();
     requests.tick();
     publisher.tick();
   }
@@ -113,6 +117,7 @@ class Session {
 
   // Sends the last messages, and returns the reason for the close frame.
   std::string say_farewell() {
+    lease.end();
     if (!link.attached) return "";
     inbox.acknowledge_all();
     if (!identity_.temporary()) return "";
@@ -148,7 +153,10 @@ class Session {
     roster.attach(url_, welcome);
     inbox.attach(resumed, counter_field(welcome, "window"));
     subscriptions.attach();
-    requests.attach(welcome);
+    link.clock = {};
+    link.clock.observe(number_field(welcome, "clock"), link.now);
+    lease.renew();
+    requests.attach();
     publisher.attach();
     Json fields = {{"url", without_query(url_)}, {"resumed", resumed}};
     for (const char* name : {"broker", "session", "attachment"}) fields[name] = field(welcome, name);
@@ -167,13 +175,15 @@ class Session {
       return inbox.report(make_event("gap", {{"source", "~previous"}, {"from", 1}, {"why", string_field(fields, "why")}}));
     }
     if (op == "seen") return inbox.receive_seen(fields);
-    if (op == "robot" || op == "goal") return inbox.report_within_bound(message);
+    if (op == "driving") return lease.receive_driving(fields);
+    if (op == "interrupted") lease.warn_of_interruption(fields);
+    if (op == "robot" || op == "goal" || op == "interrupted") return inbox.report_within_bound(message);
     if (op == "subscribed") return subscriptions.receive_subscribed(message);
     if (op == "blind") return subscriptions.receive_blind(message);
     if (op == "accepted") return requests.receive_accepted(fields);
     if (op == "welcome") throw protocol_violation("duplicate welcome");
     if (op == "heartbeat") {
-      requests.observe_clock(fields);
+      link.clock.observe(number_field(fields, "clock"), link.now);
       roster.observe_term(fields);
     }
     if (op != "reply" && op != "error") return;

@@ -91,6 +91,11 @@ class Driver {
   }
 
   void perform(const Json& line) {
+    if (line.at("do") == "after_close") {
+      client_.close();
+      for (const Json& later : line.at("args").at("calls")) perform(later);
+      return;
+    }
     std::function<Json()> result;
     try {
       result = start(line.at("do"), line.at("args"));

@@ -51,7 +51,7 @@ struct Config {
   std::string client;      // a durable ID; by default a random one, whose session ends with close
   bool anonymous = false;  // no ID, so notifications are lost while disconnected
   Json resume;             // the state() of an earlier client
-  bool quiet = false;      // do not report failed connection attempts on standard error
+  bool quiet = false;      // do not report failed connection attempts or problems of velocities on standard error
 
   Seconds timeout{10};          // how long a call waits while no broker is connected
   Seconds connect_timeout{10};  // for one broker's handshake, and again for its welcome
@@ -69,8 +69,8 @@ class Event {
  public:
   explicit Event(std::shared_ptr<const detail::Message> message) : message_(std::move(message)) {}
 
-  // "notification", "gap", "blind", "robot", "goal", "failure", "fault", "attached",
-  // "detached", "stayed" or "resubscribed".
+  // "notification", "gap", "blind", "robot", "goal", "interrupted", "failure", "fault",
+  // "attached", "detached", "stayed" or "resubscribed".
   const std::string& type() const;
   bool is_notification() const { return type() == "notification"; }
   bool is_gap() const { return type() == "gap"; }
@@ -139,7 +139,8 @@ class Client {
   // Marks the last event as handled now, for example before state or close.
   void mark_handled();
 
-  // Returns the command's result. Options: interface, index, ttl, key, reason, label.
+  // Returns the command's result. Options: interface, index, ttl, key, detach, untimed, reason, label.
+  // A velocity ends with the client, unless it has detach. With untimed, its duration counts real time.
   // A command for a pattern throws unless every robot has confirmed it.
   Json command(const std::string& robot, const std::string& name, const Json& args = {}, const Json& options = {});
   // Like command, but does not wait.
@@ -147,7 +148,8 @@ class Client {
   Json stop(const std::string& robot) { return command(robot, "stop"); }
   // Returns a simulated robot, or all that match a pattern, to the start, and begins a new trial.
   Json reset(const std::string& robot) { return command(robot, "reset"); }
-  // Drives a robot, or all that match a pattern, at the given m/s, m/s and rad/s. A robot stops after the duration.
+  // Drives a robot, or all that match a pattern, at the given m/s, m/s and rad/s. A robot stops after
+  // the duration, which counts its own time, or when the client closes.
   Json velocity(const std::string& robot, double forward, double sideways, double turn, Seconds duration) {
     return command(robot, "velocity", {forward, sideways, turn, duration.count()});
   }
@@ -165,7 +167,8 @@ class Client {
   void move(const std::string& url);
   // Returns the value for Config::resume. It covers only the handled events.
   Json state() const;
-  // Disconnects within a second, and then ends the calls that wait. The destructor also does this.
+  // Stops the client's velocities, disconnects within a second, and then ends the calls that wait.
+  // The destructor also does this.
   void close();
 
  private:
