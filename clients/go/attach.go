@@ -76,10 +76,15 @@ func (c *Client) attach(ctx context.Context, conn *connection, a *attempt, welco
 		}
 	}
 	c.end(conn, err)
-	if taken && (isReplacement(err) || errors.As(err, new(*repeatedHello))) {
-		conn.drain()
-	} else {
+	if errors.Is(err, ErrTakenOver) {
+		c.endLease(conn)
+	}
+	if !taken || !isReplacement(err) {
 		conn.close(protocol.GivenUp)
+	}
+	if taken { // without a close frame, the broker would take the program for killed, and stop its robots
+		conn.drain()
+		writer.Wait()
 	}
 	conn.socket.Close()
 	writer.Wait()
@@ -208,15 +213,9 @@ func (c *Client) giveUp(conn *connection) {
 	}
 }
 
-// repeatedHello is why the client has left a connection that works.
-type repeatedHello struct{ error }
-
-func (e *repeatedHello) Unwrap() error { return e.error }
-
-// leave ends a connection for a reason of our own. Without a close frame, the broker would take the
-// program for killed, and stop its robots. Client.mu is held.
+// leave ends a connection for a reason of our own, and keeps the lease. Client.mu is held.
 func (n *connection) leave(why error) {
-	n.failed = &repeatedHello{fmt.Errorf("broker %s: %w", n.url, why)}
+	n.failed = fmt.Errorf("broker %s: %w", n.url, why)
 	n.close(protocol.GivenUp)
 	n.retire()
 }
@@ -284,9 +283,7 @@ func (c *Client) end(conn *connection, err error) {
 // farewell ends a connection on purpose: it waits a second at most for the
 // event that the program is handling, and another for the last words.
 func (c *Client) farewell(conn *connection) {
-	c.mu.Lock()
 	c.endLease(conn)
-	c.mu.Unlock()
 	wait(c.delivered, time.Second)
 	reason := ""
 	c.mu.Lock()

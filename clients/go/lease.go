@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"slices"
 	"time"
 
 	"callboard/subscribe/protocol"
@@ -63,20 +64,25 @@ func (c *Client) renew() {
 	c.conn.send(renewal)
 }
 
-// endLease stops the client's velocities, without waiting for the rest of a close. mu is held.
+// endLease stops the client's velocities, without waiting for the rest of a close.
 func (c *Client) endLease(conn *connection) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	if c.lease.driving != nil {
+		c.lease.driving = nil
 		conn.send(protocol.Renew{Op: protocol.OpRenew, End: true})
 	}
 }
 
 func (c *Client) takeDriving(conn *connection, text []byte) error {
 	var d protocol.Driving
-	if err := decode(text, &d, func(*protocol.Driving) error { return nil }); err != nil {
+	if err := decode(text, &d, checkDriving); err != nil {
 		return err
 	}
 	return c.locked(conn, func() error {
-		c.lease.driving = append([]string{}, d.Robots...)
+		if c.lease.driving != nil {
+			c.lease.driving = append([]string{}, d.Robots...)
+		}
 		return nil
 	})
 }
@@ -93,6 +99,13 @@ func (c *Client) takeInterrupted(conn *connection, text []byte) error {
 		c.keep(conn, item{event: &Interrupted{i}, bytes: len(text)})
 		return nil
 	})
+}
+
+func checkDriving(d *protocol.Driving) error {
+	if slices.Contains(d.Robots, "") {
+		return errors.New("robots has an empty string; expected names")
+	}
+	return nil
 }
 
 func checkInterrupted(i *protocol.Interrupted) error {

@@ -33,10 +33,14 @@ func (c *Client) Command(ctx context.Context, command Command) (json.RawMessage,
 		return nil, err
 	}
 	command.Op, command.Issued = protocol.OpCommand, 0
-	if command.Key != "" {
-		return c.commandOnce(ctx, command)
+	if command.Key == "" {
+		return c.request(ctx, commandMessage(command))
 	}
-	return c.request(ctx, commandMessage(command))
+	result, err := c.commandOnce(ctx, command)
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.warnOfResult(command, result)
+	return result, err
 }
 
 func commandMessage(command Command) func(id string) any {
