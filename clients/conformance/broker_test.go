@@ -315,12 +315,27 @@ func (p *peer) acknowledged(ctx context.Context, source string, num float64) err
 	}
 }
 
-// next returns the client's next message beside acknowledgements.
+// errEnded is the error of next after the connection's last message.
+var errEnded = errors.New("the connection has ended")
+
+// isRenewal reports whether a message renews a lease. Those can come at any time.
+func isRenewal(m object) bool { return m["op"] == "renew" && m["end"] == nil }
+
+// next returns the client's next message beside acknowledgements and renewals.
 func (p *peer) next() (object, error) {
+	late := time.After(patience)
+	for {
+		if m, err := p.nextWithRenewals(late); err != nil || !isRenewal(m) {
+			return m, err
+		}
+	}
+}
+
+func (p *peer) nextWithRenewals(late <-chan time.Time) (object, error) {
 	select {
 	case m, open := <-p.got:
 		if !open {
-			return nil, fmt.Errorf("the connection to %s has ended: %w", p.broker.name, p.ended)
+			return nil, fmt.Errorf("%s: %w: %w", p.broker.name, errEnded, p.ended)
 		}
 		switch id, has := m["id"]; {
 		case m["op"] == "hello":
@@ -331,7 +346,7 @@ func (p *peer) next() (object, error) {
 			p.id, p.key = id, m["key"]
 		}
 		return m, nil
-	case <-time.After(patience):
+	case <-late:
 		return nil, errors.New("nothing came")
 	}
 }
@@ -381,19 +396,16 @@ func (p *peer) say(text []byte) error {
 // gone waits for the end of a connection, with a close status and reason if there is
 // to be one: "1000 goodbye".
 func (p *peer) gone(how string) error {
-	select {
-	case m, open := <-p.got:
-		if open {
-			return fmt.Errorf("the client sent %s", shown(m))
-		}
-	case <-time.After(patience):
+	if m, err := p.next(); err == nil {
+		return fmt.Errorf("the client sent %s", shown(m))
+	} else if !errors.Is(err, errEnded) {
 		return errors.New("the connection does not end")
 	}
 	var closed *websocket.CloseError
 	if how == "lost" {
 		hasFrame := errors.As(p.ended, &closed) && closed.Code != websocket.CloseAbnormalClosure
 		if hasFrame && closed.Text != protocol.GivenUp {
-			return fmt.Errorf("it ended with %v, which leaves its plain velocities running", p.ended)
+			return fmt.Errorf("it ended with %v, expected the reason %q", p.ended, protocol.GivenUp)
 		}
 		return nil
 	}

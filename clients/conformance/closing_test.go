@@ -20,7 +20,7 @@ func TestClosing(t *testing.T) {
 }
 
 // testClosing checks that a client reports its end only after the closing handshake. A program may exit
-// on that report, and a broker that misses the close frame ends the program's plain velocities.
+// on that report, and a broker that misses the close frame keeps the session of a random ID.
 // This broker never answers, so a report before the timeout is too early. A slow machine cannot fail the test.
 func testClosing(t *testing.T, l library) {
 	reports := map[string]string{

@@ -80,6 +80,7 @@ type play struct {
 	driver  *driver
 	kept    map[string]object // results that nobody has asked for yet
 	state   any               // of the client, as the script has last asked for it
+	lease   any               // the name in the first hello
 }
 
 func run(t *testing.T, l library, file string, steps []step) {
@@ -118,12 +119,10 @@ func (p *play) quiet() error {
 		if b.conn == nil {
 			continue
 		}
-		select {
-		case m, open := <-b.conn.got:
-			if open {
+		for len(b.conn.got) > 0 {
+			if m := <-b.conn.got; !isRenewal(m) {
 				return fmt.Errorf("%s got %s", b.name, shown(m))
 			}
-		default:
 		}
 		b.conn.mu.Lock()
 		defer b.conn.mu.Unlock()
@@ -140,6 +139,9 @@ func (p *play) expand(v any) any {
 	case string:
 		if v == "$state" {
 			return p.state
+		}
+		if v == "$lease" {
+			return p.lease
 		}
 		if b := p.brokers[strings.TrimPrefix(v, "$")]; b != nil && v[0] == '$' {
 			return b.url()
@@ -396,9 +398,17 @@ func (p *play) expects(c *peer, rest string) error {
 		return err
 	}
 	want["op"] = op // "..." for any
-	got, err := c.next()
+	var got object
+	if isRenewal(want) {
+		got, err = c.nextWithRenewals(time.After(patience))
+	} else {
+		got, err = c.next()
+	}
 	if err != nil {
 		return err
+	}
+	if got["lease"] != nil && p.lease == nil {
+		p.lease = got["lease"]
 	}
 	return expect(want, got)
 }

@@ -56,7 +56,7 @@ func testCppDriver(t *testing.T, l library) {
 	runScripts(t, l, slices.DeleteFunc(files, needsFeatureMissingInCpp))
 	t.Run("tls", func(t *testing.T) { testCppTLS(t, l) })
 	t.Run("kills", func(t *testing.T) { testCppKills(t, l) })
-	t.Run("plain-velocity", func(t *testing.T) { testPlainVelocity(t, l) })
+	t.Run("lease", func(t *testing.T) { testLease(t, l) })
 	t.Run("closing", func(t *testing.T) { testClosing(t, l) })
 	t.Run("listening", func(t *testing.T) {
 		random := rand.New(rand.NewPCG(1, 0))

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"math"
 	"os"
+	"os/signal"
 	"sync"
 	"time"
 
@@ -76,7 +77,7 @@ func drive() {
 		return
 	}
 	d.client = client
-	ctx, cancel := context.WithCancel(context.Background())
+	ctx, cancel := signal.NotifyContext(context.Background(), os.Interrupt)
 	defer cancel()
 	var calls sync.WaitGroup
 	go func() {
@@ -104,6 +105,15 @@ func drive() {
 			d.print(map[string]any{"result": c.Tag})
 		case "close":
 			cancel()
+		case "after_close":
+			calls.Go(func() {
+				cancel()
+				<-client.Done()
+				for _, later := range args[struct{ Calls []call }](c).Calls {
+					d.locked(func() { d.asked[later.Tag] = asking{context.Background(), func() {}} })
+					d.call(later)
+				}
+			})
 		case "command":
 			ctx, cancel := context.WithCancel(context.Background())
 			begun := make(chan struct{})
@@ -275,6 +285,8 @@ func named(event callboard.Event) (string, any) {
 		return "robot", e.Robot
 	case *callboard.Goal:
 		return "goal", e.Goal
+	case *callboard.Interrupted:
+		return "interrupted", e.Interrupted
 	case *callboard.Blind:
 		return "blind", e.Blind
 	case *callboard.Resubscribed:

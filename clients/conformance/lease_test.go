@@ -3,55 +3,128 @@
 package conformance
 
 import (
+	"os"
 	"slices"
 	"testing"
+	"time"
 
+	"callboard/bridge/drive/leases"
 	"callboard/internal/testing/rig"
+	"callboard/internal/testing/systemtest"
 )
 
-func TestPlainVelocity(t *testing.T) {
+// atOnce is less than the time after which a lease can run out by itself.
+const atOnce = leases.Term - 2*leases.Interval
+
+func TestLease(t *testing.T) {
 	for _, l := range libraries {
-		t.Run(l.name, func(t *testing.T) { testPlainVelocity(t, l) })
+		t.Run(l.name, func(t *testing.T) { testLease(t, l) })
 	}
 }
 
-// testPlainVelocity ends a program's connection in each way, with real brokers, and judges by the robot.
-func testPlainVelocity(t *testing.T, l library) {
-	r := rig.Of(t)
-	robot := &rig.Robot{}
-	brokers := r.Mesh(r.Player(robot).Table("r0"), "")
-	for _, b := range brokers {
+// leasePlay is a program that drives a robot through two real brokers.
+type leasePlay struct {
+	*play
+	rig     *rig.Rig
+	robot   *rig.Robot
+	brokers []*rig.Broker
+}
+
+// startDriving returns once the robot moves. The options continue the command's JSON.
+func startDriving(t *testing.T, l library, options string) *leasePlay {
+	p := &leasePlay{play: &play{t: t, library: l, kept: map[string]object{}}, rig: rig.Of(t), robot: &rig.Robot{}}
+	p.brokers = p.rig.Mesh(p.rig.Player(p.robot).Table("r0"), "")
+	for _, b := range p.brokers {
 		b.AwaitRobots(1)
 	}
-	start := func(client string, speed float64) *play {
-		p := &play{t: t, library: l, kept: map[string]object{}}
-		p.driver = l.start(t, object{"brokers": []any{brokers[0].WebSocketURL()}, "client": client, "backoff": []any{0.02, 0.2}})
-		p.playLines(`do 1 command {"robot": "r0", "name": "velocity", "args": [%v], "ttl": 30}
-			result 1`, speed)
-		r.Until("the robot drives", func() bool { return robot.Speed() == speed })
-		return p
+	p.driver = p.startProgram()
+	p.playLines(`do 1 command {"robot": "r0", "name": "velocity", "args": [0.1], "ttl": 30%s}
+		result 1`, options)
+	p.rig.Until("the robot drives", p.robot.HasMoved)
+	return p
+}
+
+func (p *leasePlay) startProgram() *driver {
+	return p.library.start(p.t, object{"brokers": []any{p.brokers[0].WebSocketURL()}, "client": "me", "backoff": []any{0.02, 0.2}})
+}
+
+func (p *leasePlay) move() {
+	p.playLines("do 2 move {\"url\": %q}\nresult 2", p.brokers[1].WebSocketURL())
+}
+
+// expectStop checks that an action stops the robot in time, and that nothing has stopped it before.
+func (p *leasePlay) expectStop(within time.Duration, action func()) {
+	p.t.Helper()
+	p.expectSpeeds(0.1)
+	action()
+	p.expectStoppedWithin(within)
+}
+
+func (p *leasePlay) expectStoppedWithin(within time.Duration) {
+	p.t.Helper()
+	began := time.Now()
+	p.rig.Until("the robot stands", p.robot.IsStopped)
+	if took := time.Since(began); took > within {
+		p.t.Errorf("the robot stopped after %v; expected at most %v", took, within)
 	}
-	awaitDisconnection := func() {
-		r.Until("the connection has ended", func() bool {
-			open, err := r.Metric(brokers[0].URL, "callboard_push_sessions")
-			return err == nil && open == 0
+	p.expectSpeeds(0.1, 0)
+}
+
+// outlastLease waits until the robot has driven for longer than a lease lasts.
+func (p *leasePlay) outlastLease() {
+	p.t.Helper()
+	goal := p.robot.X() + 0.1*(leases.Term+2*leases.Interval).Seconds()
+	p.rig.Until("the robot has driven on", func() bool { return p.robot.X() > goal || p.robot.IsStopped() })
+	p.expectSpeeds(0.1)
+}
+
+func (p *leasePlay) expectSpeeds(want ...float64) {
+	p.t.Helper()
+	if got := p.robot.Speeds(); !slices.Equal(got, want) {
+		p.t.Fatalf("the robot has had the speeds %v; expected %v", got, want)
+	}
+}
+
+// testLease ends a program in each way, and judges by the robot.
+func testLease(t *testing.T, l library) {
+	systemtest.Require(t)
+	run := func(name, options string, script func(*leasePlay)) {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			script(startDriving(t, l, options))
 		})
 	}
-
-	start("closes", 0.1).playLines("do 2 close\n" + `end ""`)
-	awaitDisconnection()
-	exits := start("", 0.2)
-	exits.playLines("do 2 close\n" + `end ""`)
-	exits.driver.kill() // as a program that exits right after closing
-	awaitDisconnection()
-	start("moves", 0.3).playLines("do 2 move {\"url\": %q}\nresult 2", brokers[1].WebSocketURL())
-	awaitDisconnection()
-	start("is-killed", 0.4).driver.kill()
-	r.Until("the robot stands", robot.IsStopped)
-	start("is-replaced", 0.5)
-	l.start(t, object{"brokers": []any{brokers[0].WebSocketURL()}, "client": "is-replaced", "backoff": []any{0.02, 0.2}})
-	r.Until("the robot stands", robot.IsStopped)
-	if got, want := robot.Speeds(), []float64{0.1, 0.2, 0.3, 0.4, 0, 0.5, 0}; !slices.Equal(got, want) {
-		t.Errorf("the robot has had the speeds %v; expected %v", got, want)
+	run("close", "", func(p *leasePlay) {
+		p.expectStop(atOnce, func() { p.playLines("do 2 close") })
+	})
+	run("interrupt", "", func(p *leasePlay) {
+		p.expectStop(atOnce, func() { p.rig.Must(p.driver.cmd.Process.Signal(os.Interrupt)) })
+	})
+	run("kill", "", func(p *leasePlay) {
+		p.expectStop(atOnce, p.driver.kill)
+	})
+	run("taken-over", "", func(p *leasePlay) {
+		p.startProgram()
+		p.playLines(`end "taken_over"`)
+		p.expectStoppedWithin(atOnce)
+	})
+	run("move-and-drive", "", func(p *leasePlay) {
+		p.move()
+		p.outlastLease()
+		p.expectStop(atOnce, func() { p.playLines("do 3 close") })
+	})
+	run("move-and-kill", "", func(p *leasePlay) {
+		p.move()
+		p.playLines(`do 3 list {"what": "robots"}` + "\nresult 3") // follows the first renewal
+		p.expectStop(atOnce, p.driver.kill)
+	})
+	run("detach", `, "detach": true`, func(p *leasePlay) {
+		p.playLines("do 2 close\n" + `end ""`)
+		p.outlastLease()
+	})
+	if l.name == "js" || l.name == "python" { // the others renew from a thread
+		run("blocked", "", func(p *leasePlay) {
+			p.expectStop(leases.Term+2*leases.Interval, func() { p.playLines("do 2 block") })
+		})
 	}
 }

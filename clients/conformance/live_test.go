@@ -94,6 +94,9 @@ func getsCommand(p *play, c *peer, name, pattern string) error {
 				return fmt.Errorf("%s is not bounded by 0.5 s", shown(got))
 			}
 		}
+		if got["name"] == "velocity" && got["untimed"] != true {
+			return fmt.Errorf("%s is not untimed", shown(got))
+		}
 		if got["name"] != "extend" || name == "extend" {
 			return expect(want, got)
 		}

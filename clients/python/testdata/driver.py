@@ -6,6 +6,7 @@ import json
 import math
 import os
 import sys
+import threading
 from dataclasses import fields
 from pathlib import Path
 from typing import Any
@@ -196,6 +197,13 @@ async def main() -> None:
             return client.state()
         if name == "close":
             return await client.close()
+        if name == "after_close":
+            await client.close()
+            for later in a["calls"]:
+                await call(later)
+            return None
+        if name == "block":
+            return threading.Event().wait()
         raise ValueError(name)
 
     async def call(m: dict[str, Any]) -> None:
