@@ -33,9 +33,9 @@ var errUntold = errors.New("the previous connection delivered more while hello w
 var errReplaced = errors.New("another connection has replaced this one")
 
 // attach says hello over a connection and attends to it until it ends.
-// welcomed is called once the broker has taken this client; that false comes
-// back says that it never did.
-func (c *Client) attach(ctx context.Context, conn *connection, a *attempt, welcomed func()) (bool, error) {
+// report is called with nil once the broker has taken this client, and later with
+// the reason for the end. That false comes back says that it never did.
+func (c *Client) attach(ctx context.Context, conn *connection, a *attempt, report func(error)) (bool, error) {
 	tried := c.begin(conn, a)
 	defer close(conn.done)
 	hello, cancel := context.WithTimeoutCause(ctx, c.config.ConnectTimeout,
@@ -60,7 +60,7 @@ func (c *Client) attach(ctx context.Context, conn *connection, a *attempt, welco
 	err := c.attend(conn, tried, func() {
 		taken = true
 		wait()
-		welcomed()
+		report(nil)
 	})
 	wait()
 	if taken {
@@ -82,7 +82,9 @@ func (c *Client) attach(ctx context.Context, conn *connection, a *attempt, welco
 	if !taken || !isReplacement(err) {
 		conn.close(protocol.GivenUp)
 	}
-	if taken { // without a close frame, the broker would take the program for killed, and stop its robots
+	if taken {
+		report(err) // the next connection need not wait for this one's last words
+		// Without a close frame, the broker would take the program for killed, and stop its robots.
 		conn.drain()
 		writer.Wait()
 	}

@@ -59,7 +59,7 @@ type attempt struct {
 
 // report is what the goroutine of a connection tells Run.
 type report struct {
-	attempt *attempt    // nil once its connection was welcome
+	attempt *attempt    // that it belongs to
 	conn    *connection // nil: no broker took this client
 	err     error       // nil: welcome
 }

@@ -31,7 +31,7 @@ func TestMove(t *testing.T) {
 		want := protocol.Hello{
 			Op: protocol.OpHello, Clock: true, Blind: true, Client: "me", Session: "one", Attachment: number(2), Num: map[string]uint64{"s1": 3},
 			Subscriptions: []Subscription{{ID: "near", Condition: "laser.min < 1"}}, Seen: protocol.Versions{},
-			Belief: &protocol.Belief{Cursors: map[string]protocol.Cursor{"s1": {Seq: 3}}, Robots: map[string]string{"r0": "s1"}}, Away: &[]string{},
+			Belief: &protocol.Belief{Cursors: map[string]protocol.Cursor{"s1": {Seq: 3}}, Robots: map[string]string{"r0": "s1"}}, Away: &[]string{}, Lease: r.Client.lease.name,
 		}
 		if diff := cmp.Diff(want, hello); diff != "" {
 			t.Error(diff)

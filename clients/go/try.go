@@ -30,9 +30,8 @@ func (r *roamer) try(ctx context.Context, a *attempt) {
 			conn.socket.Close()
 			break
 		}
-		welcomed, err := r.c.attach(ctx, conn, a, func() { r.report(report{attempt: a, conn: conn}) })
+		welcomed, err := r.c.attach(ctx, conn, a, func(err error) { r.report(report{attempt: a, conn: conn, err: err}) })
 		if welcomed {
-			r.report(report{conn: conn, err: err})
 			return
 		}
 		t.refuse(conn.url, err)
