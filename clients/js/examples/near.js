@@ -11,16 +11,13 @@ process.once("SIGINT", () => client.close()); // Ctrl-C ends the subscription
 
 // The broker tests every scan; only the first one that matches comes here.
 await client.subscribe({ id: "near", condition: "laser.front < 0.8", robots: [robot], trigger: "rising", select: { front: "laser.front" } });
-// Each velocity lasts 1 s, so the robot stops if this program dies.
-const drive = () => client.command({ robot, name: "velocity", args: [0.5, 0, 0, 1] });
-await drive();
-const renewal = setInterval(drive, 300);
+// The robot also stops if this program ends.
+await client.command({ robot, name: "velocity", args: [0.5, 0, 0] });
 for await (const event of client.events()) {
+  if (event.type === "interrupted") break; // the library has logged why
   if (event.type !== "notification") continue;
-  clearInterval(renewal);
   await client.command({ robot, name: "stop", ttl: 1 });
   console.log(`${event.robot} stopped, ${event.subscriptions[0].values.front.toFixed(2)} m ahead`);
   break;
 }
-clearInterval(renewal);
 client.close();

@@ -9,7 +9,6 @@ import (
 	"log"
 	"os"
 	"os/signal"
-	"time"
 
 	callboard "callboard/clients/go"
 )
@@ -26,10 +25,13 @@ func main() {
 		log.Fatal(err)
 	}
 	defer client.Close()
-	command := func(name string, args ...any) {
-		if _, err := client.Command(context.Background(), callboard.Command{Robot: robot, Name: name, Args: args, TTL: 1}); err != nil {
+	context.AfterFunc(ctx, client.Close) // on Ctrl-C: ends the subscription and Events
+	command := func(name string, args ...any) (succeeded bool) {
+		_, err := client.Command(ctx, callboard.Command{Robot: robot, Name: name, Args: args})
+		if err != nil {
 			log.Printf("%s: %v", name, err)
 		}
+		return err == nil
 	}
 
 	// The broker tests every scan; only the first one that matches comes here.
@@ -41,24 +43,22 @@ func main() {
 		client.Close() // log.Fatal skips deferred calls
 		log.Fatal(err)
 	}
-	// Each velocity lasts 1 s, so the robot stops if this program dies.
-	for renew := time.After(0); ; {
-		select {
-		case <-ctx.Done(): // Ctrl-C
-			command("stop")
+	// The robot also stops if this program ends.
+	if !command("velocity", 0.5, 0, 0) {
+		return
+	}
+	for event := range client.Events() {
+		switch e := event.(type) {
+		case *callboard.Interrupted: // the library has logged why
 			return
-		case <-renew:
-			command("velocity", 0.5, 0, 0, 1)
-			renew = time.After(300 * time.Millisecond)
-		case event, open := <-client.Events():
-			if !open {
-				log.Fatal(client.Err())
+		case *callboard.Notification:
+			if command("stop") {
+				fmt.Printf("%s stopped, %.2f m ahead\n", e.Robot, e.Values("near")["front"])
 			}
-			if n, ok := event.(*callboard.Notification); ok {
-				command("stop")
-				fmt.Printf("%s stopped, %.2f m ahead\n", n.Robot, n.Values("near")["front"])
-				return
-			}
+			return
 		}
+	}
+	if err := client.Err(); err != nil {
+		log.Fatal(err)
 	}
 }
