@@ -198,6 +198,11 @@ func (p *play) play(s step) error {
 	case "kill":
 		p.driver.kill()
 		return nil
+	case "logged":
+		if got := strings.Count(p.driver.log.String(), s.rest); strconv.Itoa(got) != s.verb {
+			return fmt.Errorf("the log has it %d times", got)
+		}
+		return nil
 	case "do":
 		name, args := firstWord(s.rest)
 		a, err := p.object(args)

@@ -49,15 +49,16 @@ type driver struct {
 	in      io.WriteCloser
 	events  chan object
 	results chan object
-	end     chan object // what the client ended with
-	err     error       // why its output has ended
+	end     chan object     // what the client ended with
+	err     error           // why its output has ended
+	log     strings.Builder // its standard error; complete after kill
 }
 
 func (l library) start(t *testing.T, configuration object) *driver {
 	t.Helper()
 	cmd := l.command(t)
 	d := &driver{cmd: cmd, events: make(chan object, 1<<16), results: make(chan object, 1<<10), end: make(chan object, 1)}
-	d.cmd.Stderr = t.Output()
+	d.cmd.Stderr = io.MultiWriter(t.Output(), &d.log)
 	in, err := d.cmd.StdinPipe()
 	if err != nil {
 		t.Fatal(err)

@@ -28,6 +28,7 @@ async function attach(t, config = {}) {
   let seq = config.resume?.num.s1 ?? 0;
   const broker = {
     say: (message) => socket.onmessage({ data: JSON.stringify(message) }),
+    sent,
     closeReason: () => socket.reason,
     acked: () => sent.findLast((m) => m.op === "ack")?.num ?? 0,
     notify(count, ids = ["near"]) {
@@ -237,10 +238,25 @@ test("an event does not look at every subscription", async (t) => {
   assert.ok(looks > 0 && looks < 10, `${looks} looks at the handlers`);
 });
 
-test("a suspended page gives up its connection", { timeout: 30_000 }, async (t) => {
+test("a message renews the lease if the timer is late", async (t) => {
+  const { client, broker } = await attach(t);
+  let time = performance.now();
+  t.mock.method(performance, "now", () => time);
+  client.command({ robot: "r0", name: "velocity", args: [0.5] }).catch(() => {});
+  const renewalsAfter = (ms) => {
+    time += ms;
+    broker.say({ op: "heartbeat" });
+    return broker.sent.filter((m) => m.op === "renew").length;
+  };
+  assert.deepEqual([400, 200, 400, 200].map(renewalsAfter), [0, 1, 1, 2]);
+});
+
+test("a suspended page gives up its lease and its connection", { timeout: 30_000 }, async (t) => {
   globalThis.document = new EventTarget();
   t.after(() => delete globalThis.document);
-  const { broker } = await attach(t);
+  const { client, broker } = await attach(t);
+  client.command({ robot: "r0", name: "velocity", args: [0.5] }).catch(() => {});
   globalThis.document.dispatchEvent(new Event("freeze"));
+  assert.deepEqual(broker.sent.at(-1), { op: "renew", end: true });
   assert.equal(broker.closeReason(), "lost");
 });

@@ -89,11 +89,12 @@ test("another page goes on", async () => {
   c.connect();
   s = await Socket.next();
   const hello = await s.hello();
-  assert.deepEqual({ ...hello, client: "" }, {
-    belief: { cursors: { s1: { seq: 1 } } },
+  assert.deepEqual({ ...hello, client: "", lease: "" }, {
+    belief: { cursors: { s1: { seq: 1 } } }, lease: "",
     op: "hello", clock: true, announce: true, blind: true, client: "", attachment: 2, session: "one", num: { s1: 1 }, away: [], seen: {}, subscriptions: [{ id: "near", condition: "laser.min < 1" }],
   });
   assert.equal(hello.client, first.client);
+  assert.notEqual(hello.lease, first.lease);
   s.welcome(2);
   s.say({ op: "subscribed", id: "near", sources: ["s1"], robots: 7 });
   assert.equal(again.robots, 7);
