@@ -13,8 +13,10 @@ import (
 	"callboard/internal/testing/systemtest"
 )
 
-// atOnce is less than the time after which a lease can run out by itself.
-const atOnce = leases.Term - 2*leases.Interval
+const (
+	atOnce      = leases.Term - 2*leases.Interval // before a lease can run out by itself
+	beyondLease = leases.Term + 2*leases.Interval
+)
 
 func TestLease(t *testing.T) {
 	for _, l := range libraries {
@@ -70,10 +72,10 @@ func (p *leasePlay) expectStoppedWithin(within time.Duration) {
 	p.expectSpeeds(0.1, 0)
 }
 
-// outlastLease waits until the robot has driven for longer than a lease lasts.
-func (p *leasePlay) outlastLease() {
+// driveFor checks that the robot keeps moving for some time.
+func (p *leasePlay) driveFor(duration time.Duration) {
 	p.t.Helper()
-	goal := p.robot.X() + 0.1*(leases.Term+2*leases.Interval).Seconds()
+	goal := p.robot.X() + 0.1*duration.Seconds()
 	p.rig.Until("the robot has driven on", func() bool { return p.robot.X() > goal || p.robot.IsStopped() })
 	p.expectSpeeds(0.1)
 }
@@ -110,21 +112,21 @@ func testLease(t *testing.T, l library) {
 	})
 	run("move-and-drive", "", func(p *leasePlay) {
 		p.move()
-		p.outlastLease()
+		p.driveFor(beyondLease)
 		p.expectStop(atOnce, func() { p.playLines("do 3 close") })
 	})
 	run("move-and-kill", "", func(p *leasePlay) {
 		p.move()
-		p.playLines(`do 3 list {"what": "robots"}` + "\nresult 3") // follows the first renewal
+		p.driveFor(2 * leases.Interval) // until the robot's broker has a renewal from the new connection
 		p.expectStop(atOnce, p.driver.kill)
 	})
 	run("detach", `, "detach": true`, func(p *leasePlay) {
 		p.playLines("do 2 close\n" + `end ""`)
-		p.outlastLease()
+		p.driveFor(beyondLease)
 	})
 	if l.name == "js" || l.name == "python" { // the others renew from a thread
 		run("blocked", "", func(p *leasePlay) {
-			p.expectStop(leases.Term+2*leases.Interval, func() { p.playLines("do 2 block") })
+			p.expectStop(beyondLease, func() { p.playLines("do 2 block") })
 		})
 	}
 }
