@@ -83,6 +83,7 @@ func TestSchemaFields(t *testing.T) {
 		"step": protocol.Step{}, "step_command": protocol.StepCommand{}, "stepped": protocol.Stepped{}, "step_error": protocol.StepError{},
 		"hold": protocol.Hold{}, "hold_entry": protocol.HoldEntry{}, "hold_result": protocol.HoldResult{},
 		"pattern_result": protocol.PatternResult{}, "robot_result": protocol.RobotResult{},
+		"renew": protocol.Renew{}, "driving": protocol.Driving{}, "interrupted": protocol.Interrupted{},
 	} {
 		var names []string
 		for _, f := range reflect.VisibleFields(reflect.TypeOf(message)) {
@@ -95,7 +96,7 @@ func TestSchemaFields(t *testing.T) {
 			t.Errorf("%s (-protocol +schema):\n%s", part, diff)
 		}
 	}
-	for kind, parts := range map[string]int{"client": 14, "broker": 20} {
+	for kind, parts := range map[string]int{"client": 15, "broker": 22} {
 		if n := len(defs[kind].(object)["oneOf"].([]any)); n != parts {
 			t.Errorf("%s has %d messages, want %d", kind, n, parts)
 		}
@@ -122,6 +123,9 @@ var wholes = []string{
 	`{"op":"command","id":"i","robot":"r0","name":"hold","reason":"wheel off","label":"night"}`,
 	`{"op":"command","id":"i","robot":"r0","name":"release","label":"night"}`,
 	`{"op":"publish","id":"i","publisher":"p","robot":"oven","interface":"custom","index":1,"time":1.5,"reading":{"heat":41}}`,
+	`{"op":"hello","lease":"l","driving":["r0"]}`,
+	`{"op":"command","id":"i","robot":"r0","name":"velocity","args":[1,0,0,0.5],"untimed":true,"ends_after":2,"detach":true}`,
+	`{"op":"renew","issued":1.5,"end":true}`,
 	`{"op":"list","id":"i","what":"brokers"}`,
 }
 
@@ -184,6 +188,7 @@ func TestSchemaFrames(t *testing.T) {
 	}
 	p.brokers[1].kill() // r1 is away
 	f.until("r1 away", func() bool { return f.others["robot"] > 0 })
+	f.until("the end of its velocity", func() bool { return f.others["interrupted"] > 0 })
 
 	// It is away for longer than the inbox has room.
 	state := f.does("state", object{})["value"]
@@ -218,8 +223,9 @@ func TestSchemaFrames(t *testing.T) {
 	}
 	delete(seen, "broker discarded") // only if the takeover found unacknowledged notifications
 	want := []string{
-		"broker blind", "broker error", "broker gap", "broker heartbeat", "broker notify", "broker reply", "broker robot", "broker seen", "broker subscribed", "broker welcome",
-		"client ack", "client command", "client hello", "client list", "client subscribe", "client unsubscribe", "client update",
+		"broker blind", "broker driving", "broker error", "broker gap", "broker heartbeat", "broker interrupted", "broker notify",
+		"broker reply", "broker robot", "broker seen", "broker subscribed", "broker welcome",
+		"client ack", "client command", "client hello", "client list", "client renew", "client subscribe", "client unsubscribe", "client update",
 	}
 	if diff := cmp.Diff(want, slices.Sorted(maps.Keys(seen))); diff != "" {
 		t.Errorf("what was said (-want +got):\n%s", diff)
