@@ -359,6 +359,7 @@ func (b *broker) receive(conn *websocket.Conn, s *session, data []byte) *session
 		s.send(protocol.Reply{Op: protocol.OpReply, ID: head.ID, OK: true, Result: b.list(decode[protocol.List](b.t, data).What)})
 	case protocol.OpCommand:
 		b.command(s, decode[protocol.Command](b.t, data))
+	case protocol.OpRenew: // no velocity expires here
 	default:
 		b.t.Errorf("the page sent the op %q", head.Op)
 	}
