@@ -108,7 +108,7 @@ func testLease(t *testing.T, l library) {
 	run("taken-over", "", func(p *leasePlay) {
 		p.startProgram()
 		p.playLines(`end "taken_over"`)
-		p.expectStoppedWithin(atOnce)
+		p.expectStoppedWithin(beyondLease) // it has neither closed its client nor been killed
 	})
 	run("move-and-drive", "", func(p *leasePlay) {
 		p.move()

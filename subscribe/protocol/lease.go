@@ -31,11 +31,6 @@ type Interrupted struct {
 	Reason string `json:"reason"`
 }
 
-// Text describes the interruption for people.
-func (i Interrupted) Text() string {
-	return "the velocity of robot " + i.Robot + " was interrupted: " + i.Reason
-}
-
 // Finished is the result of an extend whose velocity has ended by its EndsAfter.
 type Finished struct {
 	Finished bool `json:"finished"`

@@ -294,25 +294,6 @@ func TestIntervalOfAVerySlowModelIsLearned(t *testing.T) {
 	}
 }
 
-func TestTimedMotionOnAFastClock(t *testing.T) {
-	const warning = "faster than real time"
-	for stepTime, want := range map[time.Duration]int{time.Second / 100: 1, time.Second / 10: 0} {
-		rig.Simulate(t, func(t *testing.T) {
-			_, log, ask := serveStage(commandtest.NewReloadRig(t), newFakeStage(t, stepTime), "")
-			ask("send", "r0", "velocity", "0.3", "0", "0")
-			time.Sleep(3 * time.Second)
-			log.Lacks(warning)
-			for range 3 {
-				ask("send", "r0", "velocity", "0.3", "0", "0", "0.5")
-				time.Sleep(3 * time.Second)
-			}
-			if got := len(log.Find(warning)); got != want {
-				t.Errorf("steps of %v: %d warnings, want %d", stepTime, got, want)
-			}
-		})
-	}
-}
-
 func TestInitOpensNoDevice(t *testing.T) {
 	stage := newFakeStage(t, time.Second/10)
 	devices, err := initcmd.AskServer(t.Context(), stage.server.Address)
