@@ -15,7 +15,7 @@ import (
 // Decode decodes a client's message, JSON text, strictly: one object, no key
 // twice, nothing behind it; in subscribe and update no unknown field; types as
 // they are. It returns a *Hello, *Subscribe, *Update, *Unsubscribe, *Ack,
-// *Command, *List, *Publish, *Serve, *Unserve, *Request, *Cancel or *Done, its options
+// *Command, *List, *Read, *Wait, *Publish, *Serve, *Unserve, *Request, *Cancel or *Done, its options
 // checked.
 func Decode(data []byte) (any, *Invalid) {
 	if !utf8.Valid(data) {
@@ -41,7 +41,7 @@ func DecodeUTF8(data []byte) (any, *Invalid) {
 	return m, nil
 }
 
-var clientOps = []string{OpHello, OpSubscribe, OpUpdate, OpUnsubscribe, OpAck, OpCommand, OpList, OpServe, OpUnserve, OpRequest, OpCancel, OpDone, OpPublish, OpRenew}
+var clientOps = []string{OpHello, OpSubscribe, OpUpdate, OpUnsubscribe, OpAck, OpCommand, OpList, OpServe, OpUnserve, OpRequest, OpCancel, OpDone, OpPublish, OpRenew, OpRead, OpWait}
 
 // message decodes the object by its op.
 func (o *object) message() (any, *Invalid) {
@@ -95,6 +95,10 @@ func (o *object) message() (any, *Invalid) {
 		return m, o.take(false, fields{"issued": number(&m.Issued), "end": truth(&m.End)})
 	case OpStep:
 		return nil, &Invalid{Code: BadMessage, Field: "op", Message: `"step" works only in a controller; start this program with callboard run WORLD --controller COMMAND`}
+	case OpRead:
+		return o.readRequest()
+	case OpWait:
+		return o.waitRequest()
 	case OpPublish:
 		return o.publish()
 	case OpList:
@@ -141,6 +145,10 @@ func check(m any) *Invalid {
 		return m.Validate()
 	case *Update:
 		return m.Validate()
+	case *Read:
+		return m.Validate()
+	case *Wait:
+		return m.Validate()
 	case *Publish:
 		return m.Validate()
 	case *Unsubscribe:
@@ -160,7 +168,7 @@ func check(m any) *Invalid {
 		i := firstInvalid(validID(m.ID), required("what", m.What))
 		if i == nil {
 			if _, isOfSequences := SequencesClient(m.What); !isOfSequences {
-				i = validChoice("what", m.What, "robots", "brokers", "subscriptions")
+				i = validChoice("what", m.What, "robots", "brokers", "subscriptions", ListReplay)
 			}
 		}
 		if i != nil {
