@@ -230,6 +230,10 @@ type peer struct {
 	key    any
 	serves any // id of the last queue that is served
 
+	previousID any    // of the message before that of id
+	commandIDs []any  // oldest first
+	selected   string // a name in the select of the last read
+
 	mu    sync.Mutex
 	acks  map[string]float64
 	wrong string
@@ -315,6 +319,17 @@ func (p *peer) acknowledged(ctx context.Context, source string, num float64) err
 	}
 }
 
+// acknowledgedBelow checks that a source's acknowledgements have not reached a number.
+func (p *peer) acknowledgedBelow(source, limit string) error {
+	num, err := strconv.ParseFloat(limit, 64)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if err == nil && p.acks[source] >= num {
+		return fmt.Errorf("%s is acknowledged up to %v", source, p.acks[source])
+	}
+	return err
+}
+
 // errEnded is the error of next after the connection's last message.
 var errEnded = errors.New("the connection has ended")
 
@@ -343,12 +358,30 @@ func (p *peer) nextWithRenewals(late <-chan time.Time) (object, error) {
 		case m["op"] == "serve":
 			p.serves = id
 		case has:
+			p.previousID = p.id
 			p.id, p.key = id, m["key"]
+		}
+		if m["op"] == "command" {
+			p.commandIDs = append(p.commandIDs, m["id"])
+		}
+		if selection, _ := m["select"].(object); m["op"] == "read" {
+			for name := range selection {
+				p.selected = name
+			}
 		}
 		return m, nil
 	case <-late:
 		return nil, errors.New("nothing came")
 	}
+}
+
+// placeholders replaces the names by which a script refers to the client's messages.
+func (p *peer) placeholders() *strings.Replacer {
+	pairs := []string{"$serves", fmt.Sprint(p.serves), "$id", fmt.Sprint(p.id), "$previous", fmt.Sprint(p.previousID), "$selected", p.selected}
+	for i, id := range p.commandIDs[:min(len(p.commandIDs), 9)] {
+		pairs = append(pairs, fmt.Sprint("$command", i+1), fmt.Sprint(id))
+	}
+	return strings.NewReplacer(pairs...)
 }
 
 // send sends a message with the defaults of its op.

@@ -50,7 +50,7 @@ func TestConformance(t *testing.T) {
 }
 
 // timedScripts race a deadline of the library in real time.
-var timedScripts = []string{"command_expiry.txt", "long_answer.txt", "long_answer_cut.txt", "silent.txt", "tasks_cancel.txt"}
+var timedScripts = []string{"command_expiry.txt", "long_answer.txt", "long_answer_cut.txt", "silent.txt", "tasks_cancel.txt", "wait_move.txt"}
 
 // runScripts runs the scripts that apply to a library.
 func runScripts(t *testing.T, l library, files []string) {
@@ -81,6 +81,7 @@ type play struct {
 	kept    map[string]object // results that nobody has asked for yet
 	state   any               // of the client, as the script has last asked for it
 	lease   any               // the name in the first hello
+	wait    any               // the name of the first wait
 }
 
 func run(t *testing.T, l library, file string, steps []step) {
@@ -143,6 +144,12 @@ func (p *play) expand(v any) any {
 		if v == "$lease" {
 			return p.lease
 		}
+		if v == "$wait" {
+			return p.wait
+		}
+		if v == "$other_wait" {
+			return otherThan{p.wait}
+		}
 		if b := p.brokers[strings.TrimPrefix(v, "$")]; b != nil && v[0] == '$' {
 			return b.url()
 		}
@@ -198,6 +205,10 @@ func (p *play) play(s step) error {
 	case "kill":
 		p.driver.kill()
 		return nil
+	case "pause":
+		duration, err := time.ParseDuration(s.verb + "s")
+		time.Sleep(duration)
+		return err
 	case "logged":
 		if got := strings.Count(p.driver.log.String(), s.rest); strconv.Itoa(got) != s.verb {
 			return fmt.Errorf("the log has it %d times", got)
@@ -347,7 +358,7 @@ func (p *play) peer(c *peer, s step) error {
 		return p.expects(c, s.rest)
 	case ">":
 		op, rest := firstWord(s.rest)
-		rest = strings.NewReplacer("$serves", fmt.Sprint(c.serves), "$id", fmt.Sprint(c.id)).Replace(rest)
+		rest = c.placeholders().Replace(rest)
 		if strings.Contains(rest, "$") {
 			o, err := p.object(rest)
 			if err != nil {
@@ -366,6 +377,9 @@ func (p *play) peer(c *peer, s step) error {
 	case "malformed":
 		return p.malformed(c, s.rest)
 	case "acks":
+		if source, limit, isLimit := strings.Cut(s.rest, "<"); isLimit {
+			return c.acknowledgedBelow(source, limit)
+		}
 		source, num, _ := strings.Cut(s.rest, "=")
 		n, err := strconv.ParseFloat(num, 64)
 		if err != nil {
@@ -414,6 +428,9 @@ func (p *play) expects(c *peer, rest string) error {
 	}
 	if got["lease"] != nil && p.lease == nil {
 		p.lease = got["lease"]
+	}
+	if got["op"] == "wait" && p.wait == nil {
+		p.wait = got["name"]
 	}
 	return expect(want, got)
 }

@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -38,6 +39,12 @@ var liveOpening = []step{
 	{who: "a", verb: ">", rest: `subscribed {"id": "edge"}`},
 	{who: "a", verb: "<", rest: "step"},
 	{who: "a", verb: ">", rest: `error {"code": "bad_message", "message": "op: \"step\" works only in a controller"}`},
+}
+
+// liveAnswer follows the opening, except in the scripts of a replay.
+var liveAnswer = []step{
+	{who: "a", verb: "<", rest: `list {"what": "replay"}`},
+	{who: "a", verb: ">", rest: `reply {"result": {"state": "live"}}`},
 	{who: "says", verb: "step", rest: "skipped 0"},
 }
 
@@ -52,7 +59,11 @@ func playLive(t *testing.T, args []string, file string) {
 		t.Fatal(err)
 	}
 	program := begin(t, cmd)
-	for _, s := range append(liveOpening[:len(liveOpening):len(liveOpening)], readScript(t, file)...) {
+	steps := readScript(t, file)
+	if !strings.HasPrefix(filepath.Base(file), "replay") {
+		steps = slices.Concat(liveAnswer, steps)
+	}
+	for _, s := range slices.Concat(liveOpening, steps) {
 		switch s.who {
 		case "says":
 			program.says(strings.TrimSpace(s.verb + " " + s.rest))

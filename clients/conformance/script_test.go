@@ -78,6 +78,9 @@ func value(text string) (any, error) {
 	return v, err
 }
 
+// otherThan is a pattern that matches any value but its own.
+type otherThan struct{ value any }
+
 // differs says where what came is not what a pattern expects, "" if it is. Of an
 // object it has to have the pattern's fields, null standing for none; "..." stands
 // for anything that is there.
@@ -103,6 +106,11 @@ func differs(pattern, got any, at string) string {
 			if d := differs(p[i], g[i], fmt.Sprintf("%s[%d]", at, i)); d != "" {
 				return d
 			}
+		}
+		return ""
+	case otherThan:
+		if got == nil || got == p.value {
+			return fmt.Sprintf("%s is %s, expected another value", at, shown(got))
 		}
 		return ""
 	case string:
