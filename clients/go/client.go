@@ -72,6 +72,8 @@ type Client struct {
 	done       chan struct{} // closed when Run has ended
 
 	publications publications
+	inquiries    inquiries
+	readWarnings warningLog
 	lease        lease
 	lockstep     lockstep
 	saver        saver
@@ -83,6 +85,7 @@ type Client struct {
 	sided chan struct{} // cap 1: sides may be another one
 
 	lastID    atomic.Uint64 // of commands, lists, tasks and servers
+	lastWait  atomic.Uint64 // numbers the names of waits
 	listening atomic.Bool   // to the side of a pair that the client does not hang on
 
 	handling     context.Context // of tasks in hand

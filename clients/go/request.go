@@ -164,6 +164,9 @@ func (c *Client) takeReply(conn *connection, text []byte) error {
 	if c.finishRequest(r.ID, a) || c.conn != conn {
 		return c.current(conn)
 	}
+	if c.inquiries.index(r.ID) >= 0 {
+		return c.answerInquiry(r.ID, a)
+	}
 	if isPublication(r.ID) {
 		return c.takePublished(r.ID, a.err)
 	}
@@ -201,9 +204,12 @@ func (c *Client) finishRequest(id string, a answer) bool {
 }
 
 // closedError answers calls after the end. mu is held.
-func (c *Client) closedError() error {
-	if c.err != nil {
-		return fmt.Errorf("%w: %w", ErrClosed, c.err)
+func (c *Client) closedError() error { return closedBy(c.err) }
+
+// closedBy returns ErrClosed with its cause, which may be nil.
+func closedBy(cause error) error {
+	if cause != nil {
+		return fmt.Errorf("%w: %w", ErrClosed, cause)
 	}
 	return ErrClosed
 }

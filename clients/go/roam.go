@@ -97,6 +97,7 @@ func (c *Client) stayAttached(ctx context.Context, first func(error)) error {
 	r.retry.Stop()
 	r.search("", false)
 	err := r.run()
+	c.closeInquiries(err)
 	r.stop()
 	return err
 }
