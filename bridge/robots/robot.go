@@ -250,6 +250,7 @@ func (r *robot) tell(e Event) {
 func (r *robot) describe(listed int) Robot {
 	stats, driver, rules := r.matching.Stats(), r.pilot.Driver(), r.guard.describe(listed)
 	hold := r.pilot.Hold()
+	replay := r.replayState()
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	out := Robot{
@@ -261,6 +262,7 @@ func (r *robot) describe(listed int) Robot {
 	out.Hold = hold
 	out.ClockWarning = r.clockWarning.String()
 	out.Paused = r.session.now() < math.Float64frombits(r.pausedUntil.Load())
+	out.Replay = replay
 	out.ReplayPaused = r.session.client != nil && r.session.client.ReplayPaused()
 	out.ReplayWaiting = out.ReplayPaused && r.session.client.ReplayAwaitsConsumer()
 	out.Paused = out.Paused || out.ReplayPaused

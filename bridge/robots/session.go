@@ -58,6 +58,7 @@ type session struct {
 	poseTime atomic.Int64 // µs, of the latest pose reported to the hub
 	pace     poses.Pace   // as reported to the hub
 	waits    atomic.Bool  // that pace is a replay's that waits for the broker
+	playback atomic.Int32 // a client.Playback
 
 	lastReport proximity.Report // of a published robot; see repeatValues
 
@@ -159,6 +160,7 @@ func newSession(owner *Robots, server Server) (*session, error) {
 		OpenTimeout:  server.OpenTimeout,
 		AcceptWorld:  s.acceptWorld,
 		HasConsumer:  s.hasConsumer,
+		Playback:     s.takePlayback,
 		Locate:       owner.atlas.Locate,
 	}
 	if server.ROS != nil { // its source does the backing off

@@ -24,6 +24,7 @@ const (
 	Streaming                       // more readings follow, however long other clients delay them
 	Paused                          // the replay waits for a command to play
 	AwaitsConsumer                  // with Paused: a consumer starts it too
+	Ended                           // no reading follows, unless playback starts again
 )
 
 // WorldProperty is the string property of the log device that names the recorded world of a port's robots.

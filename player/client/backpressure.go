@@ -23,14 +23,17 @@ func (s *session) askPace(list []player.Addr) error {
 		if addr.Interf != player.InterfaceLog {
 			continue
 		}
+		s.mayBeReplay = strings.HasSuffix(s.version, ours)
 		asked := &iface.DblpropReq{Key: iface.CString(waits)}
 		return s.own(s.lastRead, addr, iface.ReqGetDblprop, asked, func(a answer) error {
 			if a.failed() != nil {
+				s.ruleOutReplay()
 				return nil
 			}
 			var speed iface.DblpropReq
 			if err := iface.Decode(a.body, &speed); err != nil {
 				s.count.undecodable.Add(1)
+				s.ruleOutReplay()
 				return nil
 			}
 			s.awaitsClients = speed.Value == 0
@@ -48,7 +51,11 @@ func (s *session) askPace(list []player.Addr) error {
 func (s *session) askCheckpoint(log player.Addr, first bool) error {
 	takeReply := func(a answer) error {
 		refused := a.header.Type == player.Nack
-		if a.err != nil || refused && first {
+		if a.err != nil {
+			return nil
+		}
+		if refused && first {
+			s.ruleOutReplay()
 			return nil
 		}
 		if !refused {
@@ -70,6 +77,7 @@ func (s *session) setPace(pace checkpoint.Pace) {
 	if s.cfg.Pace != nil {
 		s.cfg.Pace(s.awaitsClients, s.streaming)
 	}
+	s.reportPlayback()
 }
 
 // hold waits for room, if the server does.

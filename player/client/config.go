@@ -72,6 +72,9 @@ type Config struct {
 	// whether the replay waits for Room, and whether it is also playing, so that more readings
 	// follow however long they take. It needs Room. Default: nobody wants it.
 	Pace func(waits, streaming bool)
+	// Playback is called before each Up, and then in order with the readings when its state may have
+	// changed. It needs Room. Default: nobody wants it.
+	Playback func(Playback)
 	// HasConsumer reports whether somebody takes the handler's readings. Until then, or until Open,
 	// our replay does not start; see ReviewConsumers. It needs AcceptWorld. Default: true.
 	HasConsumer func() bool

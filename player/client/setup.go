@@ -427,6 +427,7 @@ func (s *session) up(now time.Time) error {
 	s.unlisted = true
 	s.tellList()
 	s.mail.Store(s.cfg.Relay != nil || s.cfg.Passive || s.cfg.Topic != nil || s.cfg.HasConsumer != nil) // what is to be open may have changed since
+	s.reportPlayback()
 	s.cfg.Handler.Up(list)
 	for s.earlyAt < len(s.early) {
 		h, err := player.ParseHeader(s.early[s.earlyAt:])
@@ -440,6 +441,8 @@ func (s *session) up(now time.Time) error {
 		}
 	}
 	s.early = nil
+	s.isDelivering = true
+	s.reportPlayback()
 	if s.cfg.Mode == player.Pull {
 		return s.pullRound()
 	}

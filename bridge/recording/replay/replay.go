@@ -302,6 +302,7 @@ func (r *Replay) Run(ctx context.Context) error {
 			return err
 		}
 		p.play()
+		r.announce(r.servedPace &^ checkpoint.Ended)
 		p.end()
 	}
 	return nil

@@ -215,8 +215,7 @@ func (p *pass) drain() bool {
 	for left := confirmingCheckpoints; p.ctx.Err() == nil; {
 		speed := p.replay.speedNow()
 		if left == 0 || speed != 0 {
-			p.replay.announce(paceOf(false, speed) &^ checkpoint.Paused)
-			return true
+			return p.announceEnd(speed)
 		}
 		if p.tryCheckpoint() {
 			left--
@@ -225,6 +224,24 @@ func (p *pass) drain() bool {
 		}
 	}
 	return false
+}
+
+// announceEnd reports the end of a pass, and without Config.Loop that of the replay. At full speed, it waits
+// until the followers have confirmed that. It returns false if the pass is over first.
+func (p *pass) announceEnd(speed float64) bool {
+	r := p.replay
+	pace := paceOf(false, speed) &^ checkpoint.Paused
+	if r.cfg.Loop {
+		r.announce(pace)
+		return true
+	}
+	r.announce(pace | checkpoint.Ended)
+	for speed == 0 && !p.tryCheckpoint() {
+		if _, _, over := p.look(); over || p.ctx.Err() != nil {
+			return false
+		}
+	}
+	return true
 }
 
 // held notes that the replay is held back by clients of a port.

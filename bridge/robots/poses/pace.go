@@ -46,6 +46,18 @@ func (h *Hub) HasBacklog(world string) bool {
 	return w != nil && w.stage != nil && w.stage.paces.canWait() && w.stage.due == 0
 }
 
+// ExpectsFrame reports whether the reports so far may still give a world a frame, or one is being delivered.
+func (h *Hub) ExpectsFrame(world string) bool {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	w := h.worlds[world]
+	if w == nil || w.stage == nil {
+		return false
+	}
+	w.stage.poll(h.now()) // Run may not have seen a new pace yet
+	return w.stage.due != never || w.stage.paces.streaming()
+}
+
 // room returns nil if the stage's next frame may be delivered; see Config.Room.
 func (s *Stage) room() <-chan struct{} {
 	s.hub.mu.Lock()

@@ -180,6 +180,8 @@ func (l *Lists) List(ctx context.Context, what string, grant clientapi.Grant) (a
 		return told(withAwaited(list, poses.PublishedOf(l.Robots.Poses()).Names(), grant), unlisted, err)
 	case "brokers":
 		return l.listBrokers(ctx, grant)
+	case protocol.ListReplay:
+		return l.listReplay(ctx, grant)
 	case "subscriptions":
 		return told(whole(ctx, l, what, grant, l.listSubscriptions, func(a, b Subscription) int {
 			return cmp.Or(strings.Compare(a.Client, b.Client), strings.Compare(a.ID, b.ID), strings.Compare(a.Broker, b.Broker))
@@ -207,6 +209,9 @@ func (l *Lists) listHere(ctx context.Context, what string, grant clientapi.Grant
 		return l.listSubscriptions(ctx, grant)
 	}
 	if client, found := protocol.SequencesClient(what); found {
+		return l.numberingHere(ctx, client, grant)
+	}
+	if client, found := strings.CutPrefix(what, replayedSequencesOf); found {
 		return l.numberingHere(ctx, client, grant)
 	}
 	return nil, unknownList(what)

@@ -57,7 +57,7 @@ func (l *Lists) listSequences(ctx context.Context, client string, grant clientap
 	answers := make([]*Numbering, len(others))
 	var asking sync.WaitGroup
 	for i, id := range others {
-		asking.Go(func() { answers[i] = l.numberingOf(ctx, id, client, grant) })
+		asking.Go(func() { answers[i] = l.numberingOf(ctx, id, protocol.SequencesOf+client, grant) })
 	}
 	asking.Wait()
 	list := []listed[Numbering]{{value: own}}
@@ -73,10 +73,10 @@ func (l *Lists) listSequences(ctx context.Context, client string, grant clientap
 }
 
 // numberingOf returns nil if the other broker gives no answer in time.
-func (l *Lists) numberingOf(ctx context.Context, id api.BrokerID, client string, grant clientapi.Grant) *Numbering {
+func (l *Lists) numberingOf(ctx context.Context, id api.BrokerID, what string, grant clientapi.Grant) *Numbering {
 	ctx, cancel := context.WithTimeout(ctx, sequencesTime)
 	defer cancel()
-	body, err := l.Network.Ask(ctx, id, "", peers.Scope{List: protocol.SequencesOf + client, Robots: grant.Robots, Token: grant.Token})
+	body, err := l.Network.Ask(ctx, id, "", peers.Scope{List: what, Robots: grant.Robots, Token: grant.Token})
 	var numbering Numbering
 	if err != nil || json.Unmarshal(body, &numbering) != nil {
 		return nil
