@@ -45,6 +45,8 @@ func (n *Node) addRobotParts() {
 	clocks := commands.NewClocks(n.peers)
 	n.sets.Date = clocks.Date
 	peers.Handle(n.peers, "why", n.answerWhy)
+	peers.Handle(n.peers, "read", n.answerRead)
+	peers.Handle(n.peers, "robot_clock", n.answerClock)
 	n.orders = standing.New(standing.Config{Network: n.peers, Store: n.stored, FleetRobots: c.FleetRobots, FindsNeighbours: c.FindsNeighbours})
 	n.lists = listing.New(listing.Config{
 		Network: n.peers, Matcher: c.Matcher, Skips: &n.skips, URL: c.URL, Coverage: c.Coverage, Overlay: &c.Overlay,

@@ -10,8 +10,12 @@ import (
 	"callboard/bridge/drive/expiry"
 	"callboard/bridge/drive/leases"
 	"callboard/bridge/drive/sender"
+	"callboard/internal/wake"
 	"callboard/subscribe/protocol"
 )
+
+// minRenewalInterval bounds the renewals of a program that begins many waits.
+const minRenewalInterval = 50 * time.Millisecond
 
 // leaseBroker is a broker whose robots need a lease to be renewed. That of a run is none.
 type leaseBroker interface {
@@ -23,7 +27,8 @@ type lease struct {
 	program string // set by hello
 	isNamed bool   // by the client, which renews it itself, also on other connections
 
-	isKept atomic.Bool // keepLease runs
+	isKept  atomic.Bool   // keepLease runs
+	hurried chan struct{} // holds one: the next renewal has news
 
 	mu        sync.Mutex
 	presentAt time.Time // the latest sign of the program
@@ -37,6 +42,7 @@ type lease struct {
 func (s *session) beginLease(m protocol.Hello) {
 	l := &s.lease
 	l.program = s.tickets.id
+	l.hurried = make(chan struct{}, 1)
 	if m.Lease == "" || !s.grant.Command {
 		return
 	}
@@ -72,6 +78,7 @@ func (s *session) noteCommand(from sender.Sender, m protocol.Command, issued tim
 // client which loses the connection next still learns of an interruption.
 func (s *session) noteAnswer(from sender.Sender, m protocol.Command, result any, err error) {
 	const shortList = 16 // longer ones wait for the next renewal, or a large fleet would get one for each robot
+	defer s.noteMotion(m, result, err)
 	if !needsLease(from, m) {
 		return
 	}
@@ -141,12 +148,26 @@ func (s *session) keepLease(broker leaseBroker) {
 		if !s.lease.isNamed && !s.neverReads() {
 			s.outbox.ping()
 		}
+		renewedAt := time.Now()
 		select {
 		case <-ticker.C:
+		case <-s.lease.hurried:
+			time.Sleep(minRenewalInterval - time.Since(renewedAt))
+			ticker.Reset(leases.Interval)
 		case <-s.ctx.Done():
 			return
 		}
 	}
+}
+
+// hurry brings the next renewal forward, because a command timeout may be shorter than their interval.
+func (l *lease) hurry() { wake.Signal(l.hurried) }
+
+func (l *lease) isDriving(robot string) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	_, isRunning := l.driven.running[robot]
+	return isRunning
 }
 
 // renewLease starts one renewal, and reports whether more are needed.
@@ -172,7 +193,11 @@ func (s *session) renewLease(broker leaseBroker) bool {
 
 // renewal requires lease.mu.
 func (s *session) renewal() leases.Renewal {
-	return leases.Renewal{Program: s.lease.program, Connection: s.tickets.id, At: s.lease.presentAt, IsLast: s.lease.hasEnded}
+	renewal := leases.Renewal{Program: s.lease.program, Connection: s.tickets.id, At: s.lease.presentAt, IsLast: s.lease.hasEnded}
+	if set := s.waits.Load(); set != nil {
+		renewal.Waits = set.Waits()
+	}
+	return renewal
 }
 
 // sendNews passes the answers to a renewal on to the client. It requires lease.mu.
@@ -182,6 +207,7 @@ func (s *session) sendNews(all []protocol.Interrupted) {
 	}
 	for _, interrupted := range all {
 		s.outbox.Send(&interrupted)
+		s.openWaits().Interrupt(interrupted)
 	}
 	s.sendDriving()
 }

@@ -5,6 +5,7 @@ import (
 	"iter"
 
 	"callboard/bridge/clientapi"
+	"callboard/bridge/waits"
 	"callboard/subscribe/protocol"
 )
 
@@ -15,6 +16,8 @@ type Lockstep interface {
 	// Step applies the commands and advances the simulation. It returns once the answer is
 	// in the Outbox. A command that could not be decoded comes with an error.
 	Step(ctx context.Context, conn uint64, commands iter.Seq2[protocol.Command, error]) error
+	// RunOf returns the run as a connection's waits see it.
+	RunOf(conn uint64) waits.Run
 	// Answered reports a message that the Server itself sends to a client, such as the
 	// error for a malformed command. It must not block.
 	Answered(message any)

@@ -16,6 +16,7 @@ import (
 
 	"callboard/bridge/clientapi"
 	"callboard/bridge/drive/sender"
+	"callboard/bridge/waits"
 	"callboard/internal/clock"
 	"callboard/internal/connlimit"
 	"callboard/internal/deadline"
@@ -54,7 +55,8 @@ type session struct {
 	unanswered unanswered
 	ties       ties
 	lease      lease
-	patterns   *lockstepPatterns // nil until a controller needs them
+	waits      concurrent.Pointer[waits.Set] // nil until openWaits
+	patterns   *lockstepPatterns             // nil until a controller needs them
 
 	place      *connlimit.Conn  // kept once hello was said
 	grant      *clientapi.Grant // nil until a token was shown
@@ -200,6 +202,7 @@ func (s *session) end() {
 	s.raw.Close()
 	<-s.outbox.done
 	s.pings.Stop()
+	s.closeWaits()
 	s.owed.stop()
 	late := deadline.AfterFunc(lastCommands, s.cancel)
 	s.lanes.wait()

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"callboard/bridge/config"
+	"callboard/bridge/drive/leases"
 	"callboard/bridge/drive/pilot"
 	"callboard/player"
 	"callboard/player/iface"
@@ -75,6 +76,18 @@ func (l *Local) Forward(connection, robot string, h player.Header, body any) (an
 // Release stops a robot's motions that need a connection. With devices, it stops only those that were forwarded to them.
 func (l *Local) Release(connection, robot string, devices ...player.Addr) {
 	l.byName[robot].Release(l.now, connection, devices...)
+}
+
+// NoteWait restarts the command timeout of a connection's velocity at a simulated time. The robot must have been added.
+func (l *Local) NoteWait(at time.Duration, connection, robot string) {
+	l.byName[robot].NoteWait(at, connection)
+}
+
+// VelocityOf describes a connection's latest velocity. The robot must have been added.
+func (l *Local) VelocityOf(connection, robot string) leases.Velocity {
+	v := leases.Velocity{Robot: robot}
+	v.IsRunning, v.Interruption = l.byName[robot].VelocityOf(connection)
+	return v
 }
 
 // Correct returns the payload of a reading as a broker passes it on: a planner's goal that the

@@ -31,10 +31,8 @@ func (r *Robots) Why(ctx context.Context, q why.Question, allowed []string) (why
 	if one == nil {
 		return why.Answer{}, noRobot(q.Robot)
 	}
-	select {
-	case r.explaining <- struct{}{}:
-	case <-ctx.Done():
-		return why.Answer{}, fail(protocol.Overloaded, "the broker is busy with other explanations")
+	if err := r.beginCostlyTurn(ctx); err != nil {
+		return why.Answer{}, err
 	}
 	e := &explanation{owner: r, robot: one, allowed: allowed, book: r.rulebook.Load()}
 	listed := one.describe(1)
@@ -42,7 +40,7 @@ func (r *Robots) Why(ctx context.Context, q why.Question, allowed []string) (why
 	if !e.allowsAll() {
 		hideOtherRobots(&e.facts, listed.Rules)
 	}
-	defer func() { time.AfterFunc(explainRest*e.worked, func() { <-r.explaining }) }()
+	defer func() { r.endCostlyTurn(e.worked) }()
 	e.addRemedies(listed)
 	answer, err := e.answer(q)
 	if err == nil {
@@ -56,6 +54,20 @@ func (r *Robots) Why(ctx context.Context, q why.Question, allowed []string) (why
 		answer = explain.WithSilentStage(q, answer)
 	}
 	return answer, err
+}
+
+// beginCostlyTurn waits until no other explanation or costly read works or rests.
+func (r *Robots) beginCostlyTurn(ctx context.Context) error {
+	select {
+	case r.explaining <- struct{}{}:
+		return nil
+	case <-ctx.Done():
+		return fail(protocol.Overloaded, "the broker is busy with other explanations or costly reads")
+	}
+}
+
+func (r *Robots) endCostlyTurn(worked time.Duration) {
+	time.AfterFunc(explainRest*worked, func() { <-r.explaining })
 }
 
 func (e *explanation) answer(q why.Question) (why.Answer, error) {

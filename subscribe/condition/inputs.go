@@ -59,6 +59,9 @@ func (p *Program) Inputs() view.Kinds {
 	return all
 }
 
+// NeedsHistory reports whether the expression has a temporal operator, or reads prev.
+func (p *Program) NeedsHistory() bool { return p.Operators() != nil || p.prev != 0 }
+
 // asReadings replaces the pose by the position, with which it arrives.
 func asReadings(k view.Kinds) view.Kinds {
 	if k.Has(view.KindPose.Set()) {

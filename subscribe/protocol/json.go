@@ -43,6 +43,10 @@ func Operation(m any) string {
 		return OpBlind
 	case *Goal:
 		return OpGoal
+	case *Read:
+		return OpRead
+	case *Wait:
+		return OpWait
 	case *Renew:
 		return OpRenew
 	case *Driving:

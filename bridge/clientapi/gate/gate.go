@@ -352,5 +352,23 @@ func (g *Gate) List(ctx context.Context, what string, grant clientapi.Grant) (an
 	return n.List(ctx, what, grant)
 }
 
+// Read implements clientapi.ReadBroker.
+func (g *Gate) Read(ctx context.Context, grant clientapi.Grant, m protocol.Read) (protocol.ReadResult, error) {
+	n, err := g.now(ctx)
+	if err != nil {
+		return protocol.ReadResult{}, err
+	}
+	return n.Read(ctx, grant, m)
+}
+
+// RobotClock implements clientapi.ReadBroker.
+func (g *Gate) RobotClock(ctx context.Context, robot string) (clientapi.RobotClock, error) {
+	n, err := g.now(ctx)
+	if err != nil {
+		return clientapi.RobotClock{}, err
+	}
+	return n.RobotClock(ctx, robot)
+}
+
 // RobotNews returns nil: the broker behind the gate changes.
 func (g *Gate) RobotNews() <-chan struct{} { return nil }

@@ -4,6 +4,8 @@ package leases
 
 import (
 	"maps"
+	"path"
+	"slices"
 	"sync"
 	"time"
 )
@@ -24,6 +26,36 @@ type Renewal struct {
 	Connection string    `json:"connection"` // on which it has shown that
 	At         time.Time `json:"-"`
 	IsLast     bool      `json:"last,omitempty"` // the program has ended since
+	Waits      []Wait    `json:"waits,omitempty"`
+}
+
+// Wait says that a program waits for some robots, or has just done so.
+type Wait struct {
+	Robots []string      `json:"robots,omitempty"` // names or patterns; none: all
+	Idle   time.Duration `json:"idle,omitempty"`   // since it has ended; 0: it has not
+}
+
+// Covers reports whether the wait is for a robot.
+func (w Wait) Covers(robot string) bool {
+	return len(w.Robots) == 0 || slices.ContainsFunc(w.Robots, func(pattern string) bool {
+		matches, _ := path.Match(pattern, robot) // a client's patterns have been checked
+		return matches
+	})
+}
+
+// waitEnd returns when the program's latest wait for a robot ends, or zero if it has none. One
+// that continues lasts as long as the lease.
+func (r *Renewal) waitEnd(now time.Time, robot string) (end time.Time) {
+	for _, w := range r.Waits {
+		switch {
+		case !w.Covers(robot):
+		case w.Idle == 0:
+			return now.Add(Term)
+		case now.Add(-w.Idle).After(end):
+			end = now.Add(-w.Idle)
+		}
+	}
+	return end
 }
 
 // Velocity describes a program's latest velocity for a robot.
@@ -38,6 +70,8 @@ type Velocity struct {
 type Robot interface {
 	// VelocityOf reports false if the robot knows of no velocity of the program.
 	VelocityOf(program string) (Velocity, bool)
+	// NoteWait is that of motion.Machine.
+	NoteWait(now time.Time, program string, end time.Time)
 	// HasEnded reports whether the broker has given the robot up.
 	HasEnded() bool
 	// ReviewLeases makes the robot look at Table.End. It must not block.
@@ -78,6 +112,7 @@ func (t *Table) Renew(now time.Time, r Renewal) (all []Velocity) {
 		if robot.HasEnded() {
 			t.remove(l, name, robot)
 		}
+		robot.NoteWait(now, r.Program, r.waitEnd(now, name))
 		if v, isKnown := robot.VelocityOf(r.Program); isKnown {
 			all = append(all, v)
 		}

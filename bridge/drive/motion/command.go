@@ -72,6 +72,7 @@ type Command struct {
 
 	startedAt time.Time
 	latest    time.Time // when the command timeout ends it; zero: none applies
+	waitEnd   time.Time // of its program's latest wait for the robot; see NoteWait
 	limitedBy []string
 	pausedBy  []string
 	endedBy   *LimitError // of a goal

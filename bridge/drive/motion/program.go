@@ -43,6 +43,28 @@ func (m *Machine) leaseFault(now time.Time, c *Command) Reason {
 	return ""
 }
 
+// NoteWait restarts the command timeout of a program's velocity at the end of a wait for the robot.
+// That may be in the future. The zero time ends a wait that has lasted until now.
+func (m *Machine) NoteWait(now time.Time, program string, end time.Time) {
+	for _, d := range m.devices {
+		c := d.motion
+		if !c.NeedsProgram() || c.From.Program != program || !c.timeout || c.Untimed || d.due != "" {
+			continue
+		}
+		isWaitingUntilNow := end.IsZero() && c.waitEnd.After(now)
+		switch {
+		case isWaitingUntilNow:
+			c.waitEnd = now
+		case end.After(c.startedAt):
+			c.waitEnd = end
+		default:
+			continue
+		}
+		c.latest = c.waitEnd.Add(m.CommandTimeout)
+		c.endAt(time.Time{})
+	}
+}
+
 // velocityEnd is how the latest velocity of a sender has ended.
 type velocityEnd struct {
 	velocity *Command

@@ -38,6 +38,11 @@ func (p *Pilot) VelocityOf(program string) (v leases.Velocity, isKnown bool) {
 	return v, isKnown
 }
 
+// NoteWait implements leases.Robot.
+func (p *Pilot) NoteWait(now time.Time, program string, end time.Time) {
+	p.update(func(m *motion.Machine) { m.NoteWait(now, program, end) })
+}
+
 // HasEnded implements leases.Robot.
 func (p *Pilot) HasEnded() bool {
 	p.mu.Lock()

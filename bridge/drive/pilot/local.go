@@ -82,6 +82,17 @@ func (r *Local) Advance(to time.Duration) {
 	}
 }
 
+// NoteWait restarts the command timeout of a connection's velocity, because its program waits for the robot.
+func (r *Local) NoteWait(at time.Duration, connection string) {
+	r.machine.NoteWait(instant(at), connection, instant(at))
+}
+
+// VelocityOf describes a connection's latest velocity, as Pilot.VelocityOf does.
+func (r *Local) VelocityOf(connection string) (isRunning bool, interruption string) {
+	isRunning, interruption, _ = r.machine.VelocityOf(connection)
+	return isRunning, interruption
+}
+
 // Restrict replaces the limits in force, and reduces the robot's velocity at once.
 func (r *Local) Restrict(at time.Duration, limits []motion.Limit) {
 	r.machine.Restrict(limits)

@@ -82,12 +82,9 @@ func (h *Inputs) BeginConnection() {
 
 // Review finds the faults that have lasted until an arrival time in s.
 func (h *Inputs) Review(now float64) {
-	record := h.Robot.Inputs()
 	for in := range h.Robot.InputKinds {
-		expiry := record.Expiry(in, input.Need{First: FirstTimeout})
-		isExcused := expiry.Current() || expiry.Fault == input.Silent && !in.IsStream()
-		if !isExcused && expiry.Fault != input.Unread {
-			NoteFault(&h.outages, in.Name, expiry.Fault)
+		if fault, isFaulty := h.PresentFault(in); isFaulty {
+			NoteFault(&h.outages, in.Name, fault)
 		}
 	}
 	if settleFaults(&h.outages, now) {
@@ -96,6 +93,13 @@ func (h *Inputs) Review(now float64) {
 	if h.IsSupplied && h.ReviewValidity(now) {
 		h.Changes++
 	}
+}
+
+// PresentFault returns why an input's latest reading is outdated, however short a time it has been.
+func (h *Inputs) PresentFault(in *input.Input) (fault input.Fault, isFaulty bool) {
+	expiry := h.Robot.Inputs().Expiry(in, input.Need{First: FirstTimeout})
+	isExcused := expiry.Current() || expiry.Fault == input.Silent && !in.IsStream()
+	return expiry.Fault, !isExcused && expiry.Fault != input.Unread
 }
 
 // ReviewValidity is the part of Review that samples the latest readings. It reports whether the samples have changed.

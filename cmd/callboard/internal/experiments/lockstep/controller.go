@@ -1,5 +1,5 @@
 // Package lockstep runs the controller of an experiment: a process that connects as an
-// ordinary client and advances the simulation with step messages. Programs does the same for
+// ordinary client and advances the simulation with step messages or waits. Programs does the same for
 // unmodified Player programs, which advance it by reading.
 //
 // A broker's own parts check the controller: push the handshake, frames and messages,
@@ -141,6 +141,7 @@ type Controller struct {
 	endSent    bool      // that message ended the run
 	responses  responseTimes
 	eventLoop  eventLoop
+	waiters    waiters
 }
 
 // Start opens the endpoint and starts the process. The caller must call Close.
@@ -281,7 +282,9 @@ func (c *Controller) step(from *client, commands iter.Seq2[protocol.Command, err
 // notifications, and stops the robots whose velocity has ended.
 func (c *Controller) Stepped(now float64, last bool) {
 	c.offline.End()
+	before := c.now
 	c.now = microseconds(now)
+	c.countStep(before)
 	c.notePausedGoals()
 	c.motion.Advance(c.now)
 	c.refusals.advance(now, last)
@@ -290,6 +293,7 @@ func (c *Controller) Stepped(now float64, last bool) {
 		c.stepped.Step++
 	}
 	c.blind.Send(c.now, func(conn uint64, m *protocol.Blind) { c.clients[api.Conn(conn)].out.Send(m) })
+	c.pollWaiters()
 	if c.stepping { // a paced world also advances unasked
 		c.sendStepped()
 		c.stepping = false
@@ -330,36 +334,68 @@ func (c *Controller) Await(ctx context.Context) error {
 	if c.config.Pace != nil && c.now > 0 && !c.stepped.Done {
 		return c.serveUntilDue(ctx)
 	}
-	if c.isEventLoop() && c.stepped.Done {
+	if c.isEventLoop() && c.stepped.Done && !c.waiters.sawTheEnd {
 		return c.endEventLoop()
+	}
+	if c.waiters.isComplete() && !c.serveNextCall() {
+		return ctx.Err()
 	}
 	timer := time.NewTimer(c.config.Timeout)
 	defer timer.Stop()
-	var hintDue <-chan time.Time
-	for {
+	var hintDue, settled <-chan time.Time
+	exited := c.process.exited
+	for !c.mayAdvance(exited == nil) {
+		if len(c.waiters.open) > 0 {
+			settled = time.After(taskTime)
+		}
 		select {
 		case call := <-c.endpoint.calls:
 			c.serveCall(call)
-			if c.stepping || c.isEventLoop() && c.eventLoop.acted {
-				return nil
-			}
+			settled = nil
 			needsFirstStep := c.config.Pace == nil && c.welcomed && c.stepper == nil
 			if needsFirstStep && hintDue == nil && c.config.Hint != nil {
 				hintDue = time.After(stepHintWait)
 			}
+		case <-settled:
+			return nil
 		case <-hintDue:
-			c.config.Hint(fmt.Sprintf("the controller has sent no step for %v; %s", stepHintWait, stepHint))
+			if !c.waiters.hasAny {
+				c.config.Hint(fmt.Sprintf("the controller has sent no step for %v; %s", stepHintWait, stepHint))
+			}
 		case <-c.eventLoop.firstStepDue:
-			if c.isEventLoop() {
+			if c.isEventLoop() && !c.stepped.Done {
 				return nil
 			}
-		case <-c.process.exited:
-			return cmp.Or(ctx.Err(), c.exited())
+		case <-exited:
+			if err := cmp.Or(ctx.Err(), c.exited()); err != nil || c.stepped.Done {
+				return err
+			}
+			exited = nil // its robots stop when its connections have ended
 		case <-timer.C:
 			return c.hung()
 		case <-ctx.Done():
 			return ctx.Err()
 		}
+	}
+	return nil
+}
+
+// mayAdvance reports whether the controller lets the world make its next step.
+func (c *Controller) mayAdvance(hasExited bool) bool {
+	if c.stepped.Done {
+		return false
+	}
+	return c.stepping || c.isEventLoop() && c.eventLoop.acted || c.waiters.isComplete() || hasExited && len(c.clients) == 0
+}
+
+// serveNextCall serves a call that has come while the world was advancing, and reports whether there was one.
+func (c *Controller) serveNextCall() bool {
+	select {
+	case call := <-c.endpoint.calls:
+		c.serveCall(call)
+		return true
+	default:
+		return false
 	}
 }
 
@@ -371,20 +407,21 @@ func (c *Controller) Close() {
 
 const (
 	connectHint = "it must connect to the address in CALLBOARD_URL"
-	stepHint    = "the world advances only when the controller uses its library's lockstep loop; for an event loop, use --realtime"
+	stepHint    = "the world advances only in the library's steps loop, read, wait_until, watch or sleep; for an event loop, use --realtime"
 	startHint   = "the clock starts when it subscribes, commands, publishes or steps"
 )
 
 func (c *Controller) exited() error {
 	state := c.process.cmd.ProcessState
-	if state.Success() && (c.stepped.Done || c.isEventLoop() && c.eventLoop.hasBegun()) {
+	mayLeaveEarly := c.waiters.hasAny && c.stepper == nil || c.isEventLoop() && c.eventLoop.hasBegun()
+	if state.Success() && (c.stepped.Done || mayLeaveEarly) || c.refusals.hasRaisedEnded() {
 		return nil
 	}
 	message := "the controller " + ending(state)
 	switch {
 	case c.stepped.Done:
 		message += " after the last step"
-	case c.stepper != nil || c.now > 0:
+	case c.stepper != nil || c.now > 0 || c.waiters.hasAny:
 		message += fmt.Sprintf(" at %.6g s, before the end of the run", c.stepped.Time)
 	case !state.Success():
 		message += " before its first step"
@@ -407,6 +444,8 @@ func (c *Controller) hung() error {
 		message = fmt.Sprintf("the controller did not connect within %v; %s", limit, connectHint)
 	case c.isEventLoop():
 		message = fmt.Sprintf("the controller connected but did nothing within %v; %s", limit, startHint)
+	case c.stepper == nil && c.waiters.hasAny:
+		message = fmt.Sprintf("the controller hung at %.6g s: it neither waited nor exited for %v", c.stepped.Time, limit)
 	case c.stepper == nil:
 		message = fmt.Sprintf("the controller connected but sent no step within %v; %s", limit, stepHint)
 	case c.clients[c.stepper.conn] == nil:

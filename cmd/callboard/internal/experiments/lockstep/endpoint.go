@@ -95,7 +95,7 @@ func (e *endpoint) input(conn uint64, in api.Input) error {
 func (e *endpoint) Connect(out clientapi.Outbox, _ string) uint64 {
 	conn := api.Conn(e.lastConn.Add(1))
 	_ = e.do(func() error { // after the end, later calls fail too
-		e.controller.clients[conn] = &client{conn: conn, out: out}
+		e.controller.clients[conn] = &client{conn: conn, out: out, driven: map[string]bool{}}
 		return nil
 	})
 	return uint64(conn)
@@ -108,6 +108,7 @@ func (e *endpoint) Disconnect(conn uint64, how clientapi.Ending) {
 		e.controller.blind.Disconnect(conn)
 		e.controller.release(from)
 		delete(e.controller.clients, from.conn)
+		e.controller.pollWaiters()
 		return nil
 	})
 }
@@ -166,8 +167,7 @@ func (e *endpoint) Task(_ context.Context, conn uint64, m any) error {
 
 func (e *endpoint) Command(ctx context.Context, _ clientapi.Grant, m protocol.Command) (any, error) {
 	return e.ask(func() (any, error) {
-		e.controller.eventLoop.acted = true
-		return e.controller.motion.Command(robots.ConnectionOf(ctx), m)
+		return e.controller.command(robots.ConnectionOf(ctx), m)
 	})
 }
 

@@ -15,6 +15,9 @@ func (p *Programs) Motion() *robots.Local { return &p.motion }
 
 // release ends the takes and paused goals of a connection.
 func (c *Controller) release(from *client) {
+	if from.sender == "" { // that of a wait, which commands nothing
+		return
+	}
 	for _, r := range c.simulated() {
 		c.motion.Release(from.sender, r.name)
 	}

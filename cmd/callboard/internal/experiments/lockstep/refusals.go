@@ -15,6 +15,8 @@ type refusals struct {
 	over  bool    // later messages race with the controller's exit, and change nothing
 	count int
 	first string
+
+	hasEnded bool // a call has failed because the run is over
 }
 
 // Refusals returns how many commands and other messages were refused before the end of
@@ -46,10 +48,19 @@ func (r *refusals) note(message any) {
 func (r *refusals) add(code protocol.Code, message string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.over {
+	r.hasEnded = r.hasEnded || code == protocol.CodeEnded
+	isOutcome := code == protocol.CodeBlind || code == protocol.CodeInterrupted || code == protocol.CodeLost || code == protocol.CodeTimeout || code == protocol.Cancelled
+	if r.over || isOutcome {
 		return
 	}
 	if r.count++; r.count == 1 {
 		r.first = fmt.Sprintf("at %.6g s: %s: %s", r.now, code, message)
 	}
+}
+
+// hasRaisedEnded reports whether the controller may have exited by the error ended.
+func (r *refusals) hasRaisedEnded() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.hasEnded
 }

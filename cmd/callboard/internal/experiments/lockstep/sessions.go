@@ -31,6 +31,8 @@ type client struct {
 	sequence string // the source of its notifications, as subscribed has named it
 	seq      uint64 // of the last notification
 
+	driven map[string]bool // the robots whose velocities it has started, until a wait has seen their end
+
 	repeatsBlindness bool // while its hello is answered; see protocol.Hello.Blind
 }
 

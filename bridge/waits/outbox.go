@@ -1,0 +1,116 @@
+package waits
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"callboard/internal/wake"
+	"callboard/subscribe/protocol"
+)
+
+// outbox is the clientapi.Outbox of a wait's session.
+type outbox struct {
+	*wait
+	reconnect func(reason string) // see Config
+}
+
+// update applies a message of the broker, unless the wait has ended.
+func (o outbox) update(change func()) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if !o.hasEnded() {
+		change()
+		wake.Signal(o.changed)
+	}
+}
+
+func (o outbox) Notify(n protocol.Notify, _ time.Time) {
+	o.update(func() {
+		o.inbox.add(item{source: n.Source, seq: n.Seq, match: matchOf(n), arrived: time.Now()})
+		for _, m := range n.Subscriptions {
+			if m.ID != timerID || m.State == nil || m.Blind {
+				continue
+			}
+			o.cursor.HadTime = true
+			o.cursor.Robot = cmp.Or(o.cursor.Robot, n.Robot)
+			if *m.State {
+				o.timeOut()
+			}
+		}
+	})
+}
+
+func (o outbox) NotifySoon(n protocol.Notify, decoded time.Time) { o.Notify(n, decoded) }
+
+func (outbox) Flush() {}
+
+func (o outbox) Send(message any) {
+	o.update(func() {
+		switch m := message.(type) {
+		case *protocol.Welcome:
+			o.cursor.Session = m.Session
+			o.cursor.noteTerm(m.Broker, m.Term)
+			o.isWelcomed = true
+		case *protocol.Heartbeat:
+			o.cursor.noteTerm(m.Broker, m.Term)
+		case *protocol.Subscribed:
+			o.noteSubscribed(m)
+		case *protocol.Gap:
+			o.noteGap(m)
+		case *protocol.Robot:
+			if m.State == protocol.RobotOverflow && o.covers(m.Robot) && o.needsEveryMatch() {
+				o.failWith(fail(protocol.CodeLost, "readings of %s were lost, so a match may be missing", m.Robot))
+			}
+		case *protocol.Blind:
+			if slices.Contains(m.IDs, protocol.WaitID) {
+				o.blindness.replace(m.Causes)
+			}
+		case *protocol.Error:
+			if m.ID != "" || !isHandover(m.Code) {
+				o.failWith(&protocol.Problem{Code: m.Code, Message: m.Message, Position: m.Position})
+			}
+		}
+	})
+}
+
+func (o outbox) Close(code protocol.Code, reason string) {
+	switch {
+	case code == protocol.Conflict: // the client has moved, and has left this connection
+		o.update(func() { o.isWelcomed = false })
+	case isHandover(code):
+		o.reconnect(reason)
+	default:
+		o.update(func() { o.failWith(&protocol.Problem{Code: code, Message: reason}) })
+	}
+}
+
+// isHandover reports whether a session that ends with some code continues on another connection.
+func isHandover(code protocol.Code) bool {
+	return code == "" || code == protocol.Unavailable || code == protocol.Conflict
+}
+
+func (o outbox) noteSubscribed(m *protocol.Subscribed) {
+	for _, source := range m.Sources {
+		o.cursor.addSource(source)
+	}
+	if m.Warning != "" && (m.ID == protocol.WaitID || o.isSleep()) {
+		o.warnings = append(o.warnings, m.Warning)
+	}
+}
+
+func (o outbox) noteGap(m *protocol.Gap) {
+	switch {
+	case o.needsEveryMatch():
+		o.failWith(fail(protocol.CodeLost, "notifications were lost (%s), so a match may be missing", m.Why))
+	case m.To != nil:
+		o.inbox.add(item{source: m.Source, seq: *m.To})
+	default:
+		o.inbox.dropSource(m.Source)
+		delete(o.cursor.Num, m.Source)
+		o.cursor.addSource(m.Next)
+	}
+}
+
+// needsEveryMatch is false for a wait that skips matches anyway.
+func (w *wait) needsEveryMatch() bool { return !w.isSleep() && !w.inbox.keepsLatest }

@@ -1,0 +1,134 @@
+package waits
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"sync"
+	"time"
+
+	"callboard/bridge/clientapi"
+	"callboard/bridge/drive/leases"
+	"callboard/subscribe/protocol"
+)
+
+// timerID is the subscription that becomes true at a live wait's timeout.
+const timerID = "timer"
+
+// wait is one open wait. Its fields below mu belong to that.
+type wait struct {
+	spec    protocol.Wait
+	number  uint64 // among those of its Set
+	conn    uint64 // at the broker
+	changed chan struct{}
+	stop    func() // ends its goroutines
+
+	mu         sync.Mutex
+	cursor     cursor
+	inbox      inbox
+	pending    clientapi.Answer // of the open request; nil: there is none
+	isWelcomed bool
+	blindness  blindness
+	warnings   []string // that the client has yet to get
+	fault      error    // follows the inbox
+	isOver     bool     // likewise: its time has passed
+}
+
+func newWait(spec protocol.Wait, from cursor, number uint64) *wait {
+	w := &wait{spec: spec, cursor: from, number: number, changed: make(chan struct{}, 1), stop: func() {}}
+	w.inbox.keepsLatest = spec.Keep == protocol.KeepLatest && (spec.Trigger == "" || spec.Trigger == protocol.TriggerEvery)
+	if w.cursor.Robot == "" {
+		w.cursor.Robot = w.firstNamed()
+	}
+	return w
+}
+
+// hello returns the message that begins or resumes the wait's session.
+func (w *wait) hello(broker string, hasTimer bool) protocol.Hello {
+	m := protocol.Hello{Client: "wait-" + w.spec.Name, Attachment: &w.spec.Attachment, Session: w.cursor.Session, Term: w.cursor.Terms[broker]}
+	if m.Session != "" {
+		m.Num = w.inbox.received(w.cursor.Num)
+	}
+	if !w.isSleep() && !w.spec.End {
+		own := w.spec.Subscription
+		own.ID = protocol.WaitID
+		own.Initial = own.Initial || w.spec.Once && !own.Messages && m.Session == ""
+		m.Subscriptions = append(m.Subscriptions, own)
+	}
+	if hasTimer && w.spec.Timeout != nil && !w.spec.End {
+		const leastTime = 0.001 // s, so that the latest readings are tested first
+		m.Subscriptions = append(m.Subscriptions, protocol.Subscription{
+			ID: timerID, Condition: "true", Robots: w.spec.Robots, Trigger: protocol.TriggerChange,
+			For: max(*w.spec.Timeout, leastTime), Select: map[string]string{"none": "0"},
+		})
+	}
+	return m
+}
+
+func (w *wait) isSleep() bool { return w.spec.Condition == "" }
+
+func (w *wait) covers(robot string) bool { return leases.Wait{Robots: w.spec.Robots}.Covers(robot) }
+
+// firstNamed returns a robot that the wait names exactly, or "".
+func (w *wait) firstNamed() string {
+	if i := slices.IndexFunc(w.spec.Robots, func(name string) bool { return !protocol.IsPattern(name) }); i >= 0 {
+		return w.spec.Robots[i]
+	}
+	return ""
+}
+
+// hasEnded reports whether nothing more is added to the inbox.
+func (w *wait) hasEnded() bool { return w.fault != nil || w.isOver }
+
+// failWith ends the wait, unless it has ended.
+func (w *wait) failWith(err error) {
+	if !w.hasEnded() {
+		w.fault = err
+	}
+}
+
+// timeOut ends the wait at its timeout.
+func (w *wait) timeOut() {
+	isUnheard := !w.cursor.HadTime && w.firstNamed() != "" && !w.isSleep()
+	switch {
+	case isUnheard:
+		w.failWith(fail(protocol.CodeTimeout, "%s has sent no reading within %g s", w.firstNamed(), *w.spec.Timeout))
+	case w.spec.Once:
+		w.failWith(fail(protocol.CodeTimeout, "`%s` has not matched within %g s%s", w.spec.Condition, *w.spec.Timeout, w.blindness.remark()))
+	case w.fault == nil:
+		w.isOver = true
+	}
+}
+
+// isDue reports whether the counted time has reached the timeout.
+func (w *wait) isDue() bool {
+	const slack = 1e-6 // s, since times are rounded sums
+	return w.spec.Timeout != nil && w.cursor.Elapsed >= *w.spec.Timeout-slack
+}
+
+// hasNews reports whether an open request should be answered now.
+func (w *wait) hasNews() bool { return w.inbox.isReady() || w.hasEnded() }
+
+// answer replies to the open request. now is zero in a run.
+func (w *wait) answer(now time.Time) {
+	reply := w.pending
+	w.pending = nil
+	matches, firstArrived := w.inbox.take(w.cursor.Num)
+	if matches == nil && w.fault != nil && w.warnings == nil {
+		reply(nil, w.fault)
+		return
+	}
+	result := protocol.WaitResult{Cursor: w.cursor.text(), Matches: matches, Warnings: w.warnings, Done: w.isOver && w.inbox.matches == 0}
+	w.warnings = nil
+	if matches != nil && !now.IsZero() && !w.inbox.keepsLatest {
+		result.Age = math.Round(now.Sub(firstArrived).Seconds()*1e3) / 1e3
+	}
+	if w.spec.Timeout != nil {
+		result.Left = new(max(0, *w.spec.Timeout-w.cursor.Elapsed))
+	}
+	reply(result, nil)
+}
+
+func fail(code protocol.Code, format string, args ...any) error {
+	return &protocol.Problem{Code: code, Message: fmt.Sprintf(format, args...)}
+}

@@ -1,0 +1,159 @@
+package lockstep
+
+import (
+	"math"
+	"slices"
+	"strconv"
+	"time"
+
+	"callboard/bridge/drive/leases"
+	"callboard/bridge/robots/blind"
+	"callboard/bridge/waits"
+	"callboard/internal/sorting"
+	"callboard/subscribe"
+	"callboard/subscribe/condition"
+	"callboard/subscribe/protocol"
+)
+
+// taskTime is how long the world waits for the other tasks of a controller, while one of them waits.
+const taskTime = 50 * time.Millisecond
+
+// waiter is an open read or wait.
+type waiter struct {
+	from   *client
+	robots []string
+	poll   func(waits.World) bool
+}
+
+// waiters are the calls that let the world advance.
+type waiters struct {
+	open      []waiter
+	expected  int           // how many were open at the last step
+	elapsed   time.Duration // simulated
+	hasAny    bool          // the controller has made one
+	sawTheEnd bool          // one was open at the last step
+}
+
+// isComplete reports whether all tasks of the controller wait, as far as that is known.
+func (w *waiters) isComplete() bool { return len(w.open) > 0 && len(w.open) >= w.expected }
+
+// run is the waits.Run of a connection.
+type run struct {
+	*endpoint
+	conn uint64
+}
+
+func (e *endpoint) RunOf(conn uint64) waits.Run { return run{e, conn} }
+
+func (r run) NewReader(expressions map[string]string) (*subscribe.Reader, *protocol.Problem) {
+	return r.controller.matcher.NewReader(expressions, nil)
+}
+
+func (r run) Await(robots []string, poll func(waits.World) bool) error {
+	return r.with(r.conn, func(from *client) error {
+		c := r.controller
+		if !c.waiters.hasAny && c.now == 0 {
+			c.waiters.expected = math.MaxInt // its other tasks may be about to begin
+		}
+		c.waiters.hasAny = true
+		c.eventLoop.acted = true
+		w := waiter{from: from, robots: robots, poll: poll}
+		c.restartTimeouts(w)
+		c.waiters.open = append(c.waiters.open, w)
+		c.pollWaiters() // it also finds those that have been ended
+		return nil
+	})
+}
+
+// pollWaiters answers the calls that are due.
+func (c *Controller) pollWaiters() {
+	c.waiters.open = slices.DeleteFunc(c.waiters.open, func(w waiter) bool {
+		return c.clients[w.from.conn] == nil || w.poll(world{c, w.from})
+	})
+}
+
+// countStep follows a step that has reached a simulated time, and precedes its automatic stops.
+func (c *Controller) countStep(before time.Duration) {
+	if c.waiters.elapsed == 0 { // a recording may begin at any time
+		c.waiters.elapsed = c.config.Interval
+	} else {
+		c.waiters.elapsed += max(0, c.now-before)
+	}
+	c.waiters.expected = len(c.waiters.open)
+	if c.stepping {
+		c.waiters.expected++
+	}
+	c.waiters.sawTheEnd = len(c.waiters.open) > 0
+	for _, w := range c.waiters.open {
+		c.restartTimeouts(w)
+	}
+}
+
+// restartTimeouts keeps the command timeouts of a waiting program's velocities from running.
+func (c *Controller) restartTimeouts(w waiter) {
+	for robot := range w.from.driven {
+		if (leases.Wait{Robots: w.robots}).Covers(robot) {
+			c.motion.NoteWait(c.now, w.from.sender, robot)
+		}
+	}
+}
+
+// command carries out a command outside a step, and remembers the velocities that can be interrupted.
+func (c *Controller) command(sender string, m protocol.Command) (any, error) {
+	c.eventLoop.acted = true
+	if m.Name != "velocity" {
+		return c.motion.Command(sender, m)
+	}
+	if c.stepped.Done && c.waiters.hasAny && c.stepper == nil {
+		return nil, waits.ErrEnded
+	}
+	result, err := c.motion.Command(sender, m)
+	for _, from := range c.clients {
+		if from.sender == sender && err == nil {
+			from.driven[m.Robot] = true
+		}
+	}
+	return result, err
+}
+
+// world is the waits.World of a connection.
+type world struct {
+	*Controller
+	from *client
+}
+
+func (w world) Elapsed() time.Duration { return w.waiters.elapsed }
+
+func (w world) IsOver() bool { return w.stepped.Done }
+
+func (w world) HasRead(robot string) bool {
+	return w.byName[robot] != nil && w.byName[robot].session.Stats().Readings > 0
+}
+
+func (w world) Read(robot string, x *subscribe.Reader) (subscribe.Present, error) {
+	r := w.byName[robot]
+	if r == nil {
+		return subscribe.Present{}, problem(protocol.NotFound, "no robot is named "+strconv.Quote(robot)+" here")
+	}
+	if w.now > 0 {
+		r.session.Review(w.now.Seconds())
+	}
+	present := r.session.Read(x)
+	isStarting := present.Lack.Cause == condition.NoReading && w.Elapsed() < blind.Allowance
+	present.IsUnsettled = present.IsUnsettled || isStarting
+	return present, nil
+}
+
+func (w world) IsDriving(robot string) bool {
+	return w.from.driven[robot] && w.motion.VelocityOf(w.from.sender, robot).IsRunning
+}
+
+func (w world) TakeEnded() (ended []leases.Velocity) {
+	for _, robot := range sorting.Keys(w.from.driven) {
+		if v := w.motion.VelocityOf(w.from.sender, robot); !v.IsRunning {
+			ended = append(ended, v)
+			delete(w.from.driven, robot)
+		}
+	}
+	return ended
+}
