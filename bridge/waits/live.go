@@ -71,6 +71,9 @@ func (s *Set) serveOnce(w *wait, isReplyDue bool) (handled map[string]uint64, ha
 		return handled, false
 	}
 	s.review(w, s.config.IsDriving)
+	if w.hasEnded() && w.inbox.keepsLatest && !w.spec.Once {
+		w.inbox = inbox{keepsLatest: true} // nothing has replaced its matches since
+	}
 	if w.hasNews() || isReplyDue && w.isWelcomed {
 		w.answer(time.Now())
 		return handled, true

@@ -10,9 +10,6 @@ import (
 	"callboard/subscribe/protocol"
 )
 
-// readPrefix begins the name of a wait that serves a read.
-const readPrefix = "read-"
-
 // Read takes a request, as clientapi.WaitConn does.
 func (s *Set) Read(m protocol.Read, answer clientapi.Answer) error {
 	if !s.config.Grant.Allows(m.Robot) {
@@ -79,12 +76,12 @@ func (s *Set) readLive(m protocol.Read) (any, error) {
 }
 
 func waitForRead(robot string, needed *clientapi.NeedsSubscription) protocol.Wait {
-	m := protocol.Wait{Subscription: needed.Subscription, Name: readPrefix + rand.Text(), Attachment: 1, Timeout: new(blind.Allowance.Seconds()), Once: true}
+	m := protocol.Wait{Op: protocol.OpRead, Subscription: needed.Subscription, Name: rand.Text(), Attachment: 1, Timeout: new(blind.Allowance.Seconds()), Once: true}
 	m.Robots = []string{robot}
 	return m
 }
 
-func (w *wait) isRead() bool { return strings.HasPrefix(w.spec.Name, readPrefix) }
+func (w *wait) isRead() bool { return w.spec.Op == protocol.OpRead }
 
 // resultOfWait turns an answer of waitForRead into that of the read. A blind state is none, because the cause follows it.
 func resultOfWait(w *wait, waited any, fault error) (result any, isFinal bool, err error) {

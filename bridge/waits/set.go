@@ -124,7 +124,7 @@ func (s *Set) findOrOpen(m protocol.Wait) (*wait, error) {
 func (s *Set) attach(w *wait) error {
 	isLive := s.config.Run == nil
 	hello := w.hello(s.config.BrokerID, isLive)
-	w.conn = s.config.Broker.Connect(outbox{w, s.config.Reconnect}, s.config.Remote)
+	w.conn = s.config.Broker.Connect(&outbox{w, s.config.Reconnect}, s.config.Remote)
 	ctx, cancel := context.WithCancel(s.ctx)
 	w.stop = cancel
 	err := s.config.Broker.Hello(ctx, w.conn, hello, s.config.Grant)

@@ -118,7 +118,7 @@ func (w *wait) answer(now time.Time) {
 		reply(nil, w.fault)
 		return
 	}
-	result := protocol.WaitResult{Cursor: w.cursor.text(), Matches: matches, Warnings: w.warnings, Done: w.isOver && w.inbox.matches == 0}
+	result := protocol.WaitResult{Cursor: w.cursor.text(), Matches: matches, Warnings: w.warnings, Done: w.isOver && w.fault == nil && w.inbox.matches == 0}
 	w.warnings = nil
 	if matches != nil && !now.IsZero() && !w.inbox.keepsLatest {
 		result.Age = math.Round(now.Sub(firstArrived).Seconds()*1e3) / 1e3

@@ -84,6 +84,7 @@ func TestSchemaFields(t *testing.T) {
 		"hold": protocol.Hold{}, "hold_entry": protocol.HoldEntry{}, "hold_result": protocol.HoldResult{},
 		"pattern_result": protocol.PatternResult{}, "robot_result": protocol.RobotResult{},
 		"renew": protocol.Renew{}, "driving": protocol.Driving{}, "interrupted": protocol.Interrupted{},
+		"read": protocol.Read{}, "read_result": protocol.ReadResult{}, "wait": protocol.Wait{}, "wait_result": protocol.WaitResult{},
 	} {
 		var names []string
 		for _, f := range reflect.VisibleFields(reflect.TypeOf(message)) {
@@ -96,7 +97,7 @@ func TestSchemaFields(t *testing.T) {
 			t.Errorf("%s (-protocol +schema):\n%s", part, diff)
 		}
 	}
-	for kind, parts := range map[string]int{"client": 15, "broker": 22} {
+	for kind, parts := range map[string]int{"client": 17, "broker": 22} {
 		if n := len(defs[kind].(object)["oneOf"].([]any)); n != parts {
 			t.Errorf("%s has %d messages, want %d", kind, n, parts)
 		}
@@ -127,6 +128,8 @@ var wholes = []string{
 	`{"op":"command","id":"i","robot":"r0","name":"velocity","args":[1,0,0,0.5],"untimed":true,"ends_after":2,"detach":true}`,
 	`{"op":"renew","issued":1.5,"end":true}`,
 	`{"op":"list","id":"i","what":"brokers"}`,
+	`{"op":"read","id":"i","robot":"r0","select":{"x":"y"}}`,
+	`{"op":"wait","id":"i","name":"n","attachment":1,"cursor":"c","condition":"true","robots":["r*"],"timeout":2,"once":true,"allow_blind":true,"end":true}`,
 }
 
 // odd are values that a field has not, mostly.

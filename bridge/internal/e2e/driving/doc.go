@@ -1,3 +1,3 @@
-// Package driving tests on whole brokers that a velocity ends with its program, and that its duration
-// counts the robot's time.
+// Package driving tests on whole brokers that a velocity ends with its program, that its duration
+// counts the robot's time, and how a program reads and waits.
 package driving

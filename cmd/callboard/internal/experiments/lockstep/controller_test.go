@@ -50,6 +50,10 @@ func control(role string) {
 	ctx := context.Background()
 	c := must(callboard.Dial(ctx, callboard.Config{CBOR: role == "cbor"}))
 	defer c.Close()
+	if calls := scripts[role]; calls != nil {
+		calls(script{c, ctx})
+		return
+	}
 	if role == "idle" {
 		<-c.Done()
 	}
@@ -187,7 +191,7 @@ func TestFailures(t *testing.T) {
 		{as("stranger"), "status 2 at 0.2 s", `no robot is named "nobody"`, false},
 		{as("json") + "; false", "status 1 after the last step", "", false},
 		{"echo waiting >&2; wait", "did not connect", "waiting", true},
-		{as("idle"), "lockstep loop; for an event loop, use --realtime", "", true},
+		{as("idle"), "or sleep; for an event loop, use --realtime", "", true},
 		{as("hang"), "hung at 0.1 s", "", true},
 		{as("json") + "; wait", "did not exit", "", true},
 	} {

@@ -37,19 +37,19 @@ type waiters struct {
 // isComplete reports whether all tasks of the controller wait, as far as that is known.
 func (w *waiters) isComplete() bool { return len(w.open) > 0 && len(w.open) >= w.expected }
 
-// run is the waits.Run of a connection.
-type run struct {
+// connectionRun is the waits.Run of a connection.
+type connectionRun struct {
 	*endpoint
 	conn uint64
 }
 
-func (e *endpoint) RunOf(conn uint64) waits.Run { return run{e, conn} }
+func (e *endpoint) RunOf(conn uint64) waits.Run { return connectionRun{e, conn} }
 
-func (r run) NewReader(expressions map[string]string) (*subscribe.Reader, *protocol.Problem) {
+func (r connectionRun) NewReader(expressions map[string]string) (*subscribe.Reader, *protocol.Problem) {
 	return r.controller.matcher.NewReader(expressions, nil)
 }
 
-func (r run) Await(robots []string, poll func(waits.World) bool) error {
+func (r connectionRun) Await(robots []string, poll func(waits.World) bool) error {
 	return r.with(r.conn, func(from *client) error {
 		c := r.controller
 		if !c.waiters.hasAny && c.now == 0 {
