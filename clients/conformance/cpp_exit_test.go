@@ -73,6 +73,54 @@ func testCppInterrupt(t *testing.T, build string) {
 	}
 }
 
+// testCppWall checks that the manual's first program drives, and that Ctrl-C ends it quietly after a clean close.
+func testCppWall(t *testing.T, build string) {
+	wantOnCppPage(t, "examples/wall.cpp")
+	p := newCppPlay(t, library{})
+	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, filepath.Join(build, "wall"))
+	cmd.Env = append(os.Environ(), "CALLBOARD_URL="+p.brokers["a"].url())
+	var output strings.Builder
+	cmd.Stdout = &output
+	cmd.Stderr = &output
+	if err := cmd.Start(); err != nil {
+		t.Fatal(err)
+	}
+	const match = `{"op": "notify", "source": "w", "seq": 1, "robot": "r0", "subscriptions": [{"id": "wait", "values": {"near": 0.25}}]}`
+	p.playLines(`a accept
+		a < hello
+		a > welcome
+		a < command {"name": "velocity", "args": [0.3, 0, 0]}
+		a > reply
+		a < wait {"condition": "laser.front < 0.5", "robots": ["r0"], "timeout": 30, "once": true}
+		a > reply {"result": {"cursor": "c", "matches": [%[1]s]}}
+		a < wait {"end": true}
+		a < command {"name": "velocity", "args": [0, 0, 0.5]}
+		a > reply
+		a < wait {"timeout": 2}
+		a > reply {"result": {"cursor": "c", "done": true}}
+		a < wait {"end": true}
+		a < command {"name": "stop"}
+		a > reply
+		a < read
+		a > reply {"result": {"values": {"$selected": 1.5}}}
+		a < wait {"trigger": "rising"}
+		a > reply {"result": {"cursor": "c", "matches": [%[1]s]}}
+		a < wait {"cursor": "c"}`, match)
+	if err := cmd.Process.Signal(os.Interrupt); err != nil {
+		t.Fatal(err)
+	}
+	p.playLines(`a < renew {"end": true}
+		a gone 1000 goodbye`)
+	if err := cmd.Wait(); err == nil || err.Error() != "signal: interrupt" {
+		t.Errorf("it ended with %v, expected the signal", err)
+	}
+	if got, want := output.String(), "1.5\nr0 0.25\n"; got != want {
+		t.Errorf("it printed %q, expected %q", got, want)
+	}
+}
+
 func wantOnCppPage(t *testing.T, example string) {
 	source, err := os.ReadFile(filepath.Join("../cpp", example))
 	if err != nil {

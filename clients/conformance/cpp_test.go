@@ -38,8 +38,9 @@ func TestCpp(t *testing.T) {
 	})
 	t.Run("installed", func(t *testing.T) {
 		t.Parallel()
-		build := buildCpp(t, cppByInstall(t), "", "examples/guard.cpp", "examples/watch.cpp", "testdata/slow_name.cpp")
+		build := buildCpp(t, cppByInstall(t), "", "examples/guard.cpp", "examples/wall.cpp", "examples/watch.cpp", "testdata/slow_name.cpp")
 		testCppExample(t, build)
+		testCppWall(t, build)
 		testCppInterrupt(t, build)
 		testCppSlowName(t, build)
 	})

@@ -1,7 +1,7 @@
 // The public API. The other parts are headers, so that the JSON templates are compiled once.
 #include <cstdlib>
 
-#include "engine.hpp"
+#include "waiter.hpp"
 
 namespace callboard {
 
@@ -30,6 +30,11 @@ Json subscription_with(const Json& options, const std::string& name, const std::
   return fields;
 }
 
+std::generator<Event> matches_of(detail::Engine& engine, Json request) {
+  detail::Waiter waiter(engine, std::move(request));
+  while (auto match = waiter.next()) co_yield std::move(*match);
+}
+
 bool holds(const Match& match) { return match.state.value_or(true); }
 
 }  // namespace
@@ -53,6 +58,8 @@ const Json& Event::values(const std::string& subscription) const {
   return detail::null_json();
 }
 
+const Json& Event::values() const { return message_->matches.empty() ? detail::null_json() : values(message_->matches.front().id); }
+
 bool Reply::ready() const { return outcome_.wait_for(std::chrono::seconds(0)) == std::future_status::ready; }
 
 Json Reply::get() const {
@@ -75,6 +82,29 @@ Client::~Client() {
   if (engine_->inherited()) std::ignore = engine_.release();
   else close();
 }
+
+Json Client::read(const std::string& robot, const std::string& expression) { return field(read_all(robot, {{"value", expression}}), "value"); }
+
+Json Client::read_all(const std::string& robot, const std::map<std::string, std::string>& expressions) {
+  const Json message = {{"op", "read"}, {"robot", robot}, {"select", expressions}};
+  detail::encode_checked(message);
+  const Json result = engine_->start([&](Session& session) { return session.inquiries.ask(message); }).get();
+  engine_->warn_of_read(result);
+  return field(result, "values");
+}
+
+Event Client::wait_until(const std::string& condition, const Json& options) {
+  Json request = detail::wait_message(condition, options);
+  request["once"] = true;
+  if (auto match = detail::Waiter(*engine_, std::move(request)).next()) return std::move(*match);
+  throw Error("timeout", "the wait ended without a match");
+}
+
+std::generator<Event> Client::watch(const std::string& condition, const Json& options) {
+  return matches_of(*engine_, detail::wait_message(condition, options));
+}
+
+void Client::sleep(Seconds duration, const std::string& robot) { detail::Waiter(*engine_, detail::sleep_message(duration, robot)).next(); }
 
 Subscription Client::subscribe(const std::string& condition, const Json& options) {
   const Json fields = subscription_with(options, "condition", condition);
@@ -108,6 +138,14 @@ Reply Client::start_command(const std::string& robot, const std::string& name, c
   return engine_->start([&](Session& session) { return session.requests.ask(message); });
 }
 
+Json Client::velocity(const std::string& robot, const Velocity& velocity) {
+  Json args = {velocity.forward, velocity.sideways, velocity.turn};
+  if (velocity.duration != Seconds(0)) args.push_back(velocity.duration.count());
+  Json options;
+  if (velocity.detach) options["detach"] = true;
+  return command(robot, "velocity", args, options);
+}
+
 void Client::publish(const std::string& robot, const Json& reading, const Json& options) { start_publish(robot, reading, options).get(); }
 
 Reply Client::start_publish(const std::string& robot, const Json& reading, const Json& options) {
@@ -130,5 +168,6 @@ Json Client::list_partial(const std::string& what) {
 void Client::move(const std::string& url) { engine_->start_move(detail::require_address(url).url()).get(); }
 Json Client::state() const { return engine_->save(); }
 void Client::close() { engine_->close(); }
+void Client::exit_on_interrupt() { engine_->exit_on_interrupt(); }
 
 }  // namespace callboard

@@ -4,6 +4,7 @@
 
 #include <atomic>
 #include <condition_variable>
+#include <csignal>
 #include <thread>
 
 #include "roamer.hpp"
@@ -26,7 +27,10 @@ inline int fork_depth() {
   return depth;
 }
 
-// Engine runs the network thread. One mutex guards the session, the roamer and is_closing_.
+// Set by the handler of Engine::exit_on_interrupt.
+inline std::atomic<bool> was_interrupted{false};
+
+// Engine runs the network thread. One mutex guards the session, the roamer and the flags.
 class Engine {
  public:
   explicit Engine(Config config)
@@ -37,6 +41,30 @@ class Engine {
         thread_([this] { run(); }) {}
 
   bool inherited() const { return fork_depth() != fork_depth_; }
+
+  bool is_quiet() const { return config_.quiet; }
+
+  std::string name_wait() {
+    const auto lock = enter();
+    wait_count_++;
+    return std::format("{}-{}", session_.lease.name(), wait_count_);
+  }
+
+  void warn_of_read(const Json& result) {
+    const auto lock = enter();
+    session_.read_warnings.print_new(result);
+  }
+
+  void note_lateness(double waited) {
+    const auto lock = enter();
+    session_.inbox.note_lateness(waited);
+  }
+
+  void exit_on_interrupt() {
+    const auto lock = enter();
+    exits_on_interrupt_ = true;
+    std::signal(SIGINT, [](int) { was_interrupted = true; });
+  }
 
   // Applies a call to the session, and has the network thread send its messages.
   template <class Call>
@@ -139,13 +167,21 @@ class Engine {
   void stop() {
     roamer_.close_connections();
     network_.drain();
+    if (exits_on_interrupt_) restore_interrupt();
     session_.end({"closed", "the client is closed"});
     roamer_.reject_moves(*session_.ended);
+  }
+
+  // Ends the process if it was interrupted, before a call can report the close.
+  static void restore_interrupt() {
+    std::signal(SIGINT, SIG_DFL);
+    if (was_interrupted) std::raise(SIGINT);
   }
 
   // Reports whether the session continues.
   bool advance() {
     auto lock = enter();
+    is_closing_ |= exits_on_interrupt_ && was_interrupted;
     if (!is_closing_ && !session_.ended) roamer_.advance();
     const bool ended = is_closing_ || session_.ended.has_value();
     if (ended) stop();
@@ -173,6 +209,8 @@ class Engine {
   Session session_;
   Roamer roamer_;
   bool is_closing_ = false;
+  bool exits_on_interrupt_ = false;
+  std::uint64_t wait_count_ = 0;
   std::mutex mutex_;
   std::condition_variable readable_;
   std::condition_variable advanced_;

@@ -5,14 +5,16 @@
 
 #include "belief.hpp"
 #include "eviction.hpp"
+#include "latest.hpp"
 #include "link.hpp"
+#include "warnings.hpp"
 
 namespace callboard::detail {
 
 // Inbox queues events for the program, checks their numbers, and acknowledges them.
 class Inbox {
  public:
-  Inbox(const Config& config, Link& link) : config_(config), link_(link) {
+  Inbox(const Config& config, Link& link) : config_(config), link_(link), lateness_(config.quiet) {
     const Json& state = config.resume;
     const Json& cursors = field(field(state, "belief"), "cursors");
     for (Belief& belief : beliefs_) belief.restore(state);
@@ -47,11 +49,15 @@ class Inbox {
   MessagePtr take() {
     in_hand_ = std::move(items_.front());
     items_.pop_front();
-    if (in_hand_->serial >= counted_from_) {
-      count_--;
-      bytes_ -= in_hand_->event->size();
-    }
-    return in_hand_->event;
+    const Item& item = *in_hand_;
+    uncount(item);
+    if (!item.topic.empty()) item.sequence->latest.note_taken(item.topic, item.event->seq);
+    if (item.event->type == "notification" && !item.urgent) note_lateness(link_.now - item.arrived);
+    return item.event;
+  }
+
+  void note_lateness(double waited) {
+    if (!is_run()) lateness_.note(waited);
   }
 
   void mark_handled() {
@@ -68,6 +74,7 @@ class Inbox {
       item.sequence->bytes += item.event->size();
       item.sequence->urgent |= item.urgent;
       acknowledge_batch(*item.sequence);
+      if (item.event->seq == item.sequence->last_irreplaceable) release_waiting(*item.sequence);
     } else if (item.event->type == "gap") {
       ended_.erase(item.event->source);
       lost_.erase(item.event->source);
@@ -93,13 +100,15 @@ class Inbox {
   }
 
   // An urgent notification is acknowledged alone, because the broker waits for that.
-  // One with a group may be evicted.
+  // One with a group may be evicted, and one with both may be replaced.
   void receive_notification(const MessagePtr& event, bool urgent, std::string group) {
     const auto& sequence = sequence_of(event->source);
     const bool in_order = check_order(*sequence, event->seq - event->skipped);
     if (in_order && event->seq > sequence->seq[received]) event->skipped = event->seq - sequence->seq[received] - 1;
     event->type = "notification";
-    receive_numbered({event, sequence, urgent, std::move(group)});
+    const bool is_replaceable = urgent && !group.empty() && !is_run();
+    std::string topic = is_replaceable ? std::format("{:?} {:?} {} {}", event->robot, event->interface_name, event->index, group) : "";
+    receive_numbered({event, sequence, urgent, std::move(group), std::move(topic)});
   }
 
   void receive_gap(const MessagePtr& event) {
@@ -187,6 +196,9 @@ class Inbox {
 
   void tick() {
     if (link_.now >= acknowledge_at_) acknowledge_all();
+    if (link_.now < release_at_) return;
+    release_at_ = forever;
+    for (auto& [source, sequence] : sequences_) release_waiting(*sequence);
   }
 
   void acknowledge_all() {
@@ -201,6 +213,7 @@ class Inbox {
   static constexpr std::size_t ack_bytes = 256 << 10;
   static constexpr std::size_t max_unheard_report_bytes = 16 << 20;
   static constexpr std::uint64_t default_window = 1024;
+  static constexpr std::uint64_t run_window = 1 << 30;  // only the welcome of "callboard run" has it
 
   // A gap of dropped notifications.
   struct Overflow {
@@ -219,7 +232,11 @@ class Inbox {
     bool urgent = false;
     std::shared_ptr<Overflow> overflow;  // the one that ends its queued items, and can still grow
 
-    std::uint64_t acknowledgeable() const { return std::max(seq[handled], released); }
+    Latest latest;
+    std::uint64_t last_irreplaceable = 0;
+    std::uint64_t released_latest = 0;  // like released, so that the broker sends replacements
+
+    std::uint64_t acknowledgeable() const { return std::max({seq[handled], released, released_latest}); }
   };
 
   struct Item {
@@ -227,6 +244,8 @@ class Inbox {
     std::shared_ptr<Sequence> sequence = nullptr;
     bool urgent = false;
     std::string group{};  // see Subscriptions::group_of
+    std::string topic{};  // set if a newer notification with the same may replace it
+    double arrived = 0;
     bool dropped = false;  // it is a gap that stands for dropped notifications
     std::uint64_t first = 0;  // the first number that it accounts for
     std::uint64_t incarnation = 0;
@@ -235,6 +254,8 @@ class Inbox {
 
     std::uint64_t last_incarnation() const { return overflow ? overflow->incarnation : incarnation; }
   };
+
+  bool is_run() const { return window_ == run_window; }
 
   static Error queue_full() { return {"unavailable", "the program is not taking its events; the session will resume later"}; }
 
@@ -277,15 +298,62 @@ class Inbox {
     item.incarnation = sequence.incarnation[received];
     if (seq > sequence.seq[received]) {
       item.first = sequence.seq[received] + 1;
+      item.arrived = link_.now;
+      const std::string topic = item.topic;
       if (may_drop()) admit_unread(std::move(item));
       else if (fits(*item.event) || has_reserve()) append(std::move(item));
       else throw queue_full();
       sequence.seq[received] = seq;
+      sequence.wire = std::max(sequence.wire, seq);
+      note_queued(sequence, topic);
     }
     sequence.wire = std::max(sequence.wire, seq);
     const bool broker_would_wait = sequence.wire - sequence.acked >= window_ || sequence.bytes >= ack_bytes;
     if (may_drop() && (broker_would_wait || sequence.overflow || sequence.released > 0)) sequence.released = sequence.wire;
     acknowledge_batch(sequence);
+  }
+
+  // Lets a source's newest item replace the waiting one of its topic.
+  void note_queued(Sequence& sequence, const std::string& topic) {
+    if (topic.empty()) {
+      sequence.last_irreplaceable = sequence.seq[received];
+    } else if (const std::uint64_t replaced = sequence.latest.add(topic, sequence.seq[received], link_.now)) {
+      skip(sequence, replaced);
+      release_waiting(sequence);
+    } else {
+      release_at_ = std::min(release_at_, link_.now + config_.ack_delay.count());
+    }
+  }
+
+  // Removes a notification, and counts it in the next one of its source, unless that is a gap.
+  void skip(const Sequence& sequence, std::uint64_t seq) {
+    Item* next = nullptr;
+    for (auto item = items_.rbegin(); item != items_.rend(); ++item) {
+      if (item->sequence.get() != &sequence) continue;
+      if (item->event->seq > seq) {
+        next = &*item;
+        continue;
+      }
+      if (item->event->seq < seq || item->dropped || !next || next->event->type != "notification") return;
+      next->event->skipped += item->event->skipped + 1;
+      next->first = item->first;
+      uncount(*item);
+      items_.erase(std::next(item).base());
+      return;
+    }
+  }
+
+  // Acknowledges a source's notifications if all are replaceable and one has waited for ack_delay,
+  // because the broker sends newer ones only then.
+  void release_waiting(Sequence& sequence) {
+    if (sequence.last_irreplaceable > sequence.acknowledgeable()) return;
+    const double due_at = sequence.latest.waiting_since() + config_.ack_delay.count();
+    if (link_.now < due_at) {
+      release_at_ = std::min(release_at_, due_at);
+      return;
+    }
+    sequence.released_latest = sequence.seq[received];
+    acknowledge(sequence);
   }
 
   // A full queue evicts matches of every subscriptions first, and then drops the newest notifications.
@@ -335,6 +403,7 @@ class Inbox {
       sequence.overflow = std::make_shared<Overflow>(Overflow{item.event});
       item.overflow = sequence.overflow;
       item.group.clear();
+      item.topic.clear();
       item.dropped = true;
     }
     sequence.overflow->incarnation = incarnation;
@@ -376,6 +445,12 @@ class Inbox {
     items_.push_back(std::move(item));
   }
 
+  void uncount(const Item& item) {
+    if (item.serial < counted_from_) return;
+    count_--;
+    bytes_ -= item.event->size();
+  }
+
   std::uint64_t count_due(const Sequence& sequence) const {
     if (!link_.attached || config_.anonymous) return 0;
     const std::uint64_t last = std::min(sequence.acknowledgeable(), sequence.wire);
@@ -401,11 +476,13 @@ class Inbox {
 
   const Config& config_;
   Link& link_;
+  Lateness lateness_;
   std::map<std::string, std::shared_ptr<Sequence>> sequences_;
   std::map<std::string, std::shared_ptr<Sequence>> ended_;  // whose final gap is not yet handled
   Json lost_ = Json::object();                              // the last handled number of each source of a lost session
   std::uint64_t window_ = default_window;
   double acknowledge_at_ = forever;
+  double release_at_ = forever;
 
   std::array<Belief, 2> beliefs_;        // by Stage
   std::deque<Json> unhandled_versions_;  // one entry for each unhandled robot event

@@ -13,6 +13,8 @@ class Lease {
  public:
   Lease(Link& link, std::string name, bool quiet) : link_(link), name_(std::move(name)), quiet_(quiet) {}
 
+  const std::string& name() const { return name_; }
+
   void greet(Json& hello) const {
     hello["lease"] = name_;
     if (is_needed()) hello["driving"] = driving_;

@@ -1,6 +1,8 @@
 // Checks the arguments of calls, so that a mistake is an error before anything is sent.
 #pragma once
 
+#include <vector>
+
 #include "fields.hpp"
 
 namespace callboard::detail {
@@ -28,11 +30,11 @@ inline Error wrong_value(const std::string& name, const Json& value, const std::
   return {"bad_message", name + " is " + value.dump(-1, ' ', true, Json::error_handler_t::replace).substr(0, 60) + "; expected " + expected};
 }
 
-inline Json checked_options(const Json& options, std::initializer_list<OptionRule> rules) {
+inline Json checked_options(const Json& options, const std::vector<OptionRule>& rules) {
   if (options.is_null()) return Json::object();
   if (!options.is_object()) throw wrong_value("options", options, R"(an object, as in {{"name", value}})");
   for (const auto& option : options.items()) {
-    const auto* rule = std::ranges::find_if(rules, [&](const OptionRule& known) { return option.key() == known.name; });
+    const auto rule = std::ranges::find_if(rules, [&](const OptionRule& known) { return option.key() == known.name; });
     if (rule == rules.end()) {
       std::string message = "unknown option \"" + option.key() + "\"; expected one of:";
       for (const OptionRule& known : rules) message.append(" ").append(known.name);
@@ -48,10 +50,9 @@ inline bool is_trigger(const Json& value) { return value == "every" || value == 
 inline bool is_keep(const Json& value) { return value == "all" || value == "latest"; }
 inline bool is_argument(const Json& value) { return is_finite(value) || value.is_string() || value.is_boolean(); }
 
-inline Json subscription_fields(const Json& options) {
-  return checked_options(options, {
-      {"id", is_subscription_id, "a string of 1 to 256 bytes that does not start with ~"},
-      {"condition", is_string, "a string"},
+// Returns the rules, and those of the options that subscriptions and waits share.
+inline std::vector<OptionRule> with_match_options(std::vector<OptionRule> rules) {
+  rules.insert(rules.end(), {
       {"robots", is_list<is_string>, "an array of strings"},
       {"devices", is_list<is_string>, "an array of strings"},
       {"trigger", is_trigger, "every, rising or change"},
@@ -62,6 +63,40 @@ inline Json subscription_fields(const Json& options) {
       {"initial", is_boolean, "true or false"},
       {"messages", is_boolean, "true or false"},
   });
+  return rules;
+}
+
+inline Json subscription_fields(const Json& options) {
+  return checked_options(options, with_match_options({
+      {"id", is_subscription_id, "a string of 1 to 256 bytes that does not start with ~"},
+      {"condition", is_string, "a string"},
+  }));
+}
+
+inline Json wait_message(const std::string& condition, const Json& options) {
+  Json message = checked_options(options, with_match_options({
+      {"robot", is_name, "a robot's name"},
+      {"timeout", is_seconds, "seconds, 0 or more"},
+      {"allow_blind", is_boolean, "true or false"},
+  }));
+  if (condition.empty()) throw wrong_value("condition", condition, "an expression");
+  if (message.contains("robot")) {
+    if (message.contains("robots")) throw Error("bad_message", "both robot and robots are given; expected only one");
+    message["robots"] = Json::array({field(options, "robot")});
+    message.erase("robot");
+  }
+  message["op"] = "wait";
+  message["condition"] = condition;
+  encode_checked(message);
+  return message;
+}
+
+inline Json sleep_message(Seconds duration, const std::string& robot) {
+  if (!is_seconds(duration.count())) throw wrong_value("duration", duration.count(), "seconds, 0 or more");
+  Json message = {{"op", "wait"}, {"timeout", duration.count()}};
+  if (!robot.empty()) message["robots"] = Json::array({robot});
+  encode_checked(message);
+  return message;
 }
 
 inline Json command_message(const std::string& robot, const std::string& name, const Json& args, const Json& options) {

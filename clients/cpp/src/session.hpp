@@ -1,6 +1,7 @@
 #pragma once
 
 #include "identity.hpp"
+#include "inquiries.hpp"
 #include "publisher.hpp"
 #include "requests.hpp"
 #include "roster.hpp"
@@ -17,10 +18,13 @@ class Session {
         subscriptions(field(config.resume, "subscriptions"), link, inbox),
         lease(link, std::move(lease_name), config.quiet),
         requests(link, lease, config.anonymous),
+        inquiries(link),
         publisher(link, random_id),
+        read_warnings(config.quiet),
         config_(config),
         identity_(config, random_id) {
     link.now = now;
+    link.detached_at = now;
     link.timeout = config.timeout.count();
   }
 
@@ -30,11 +34,13 @@ class Session {
   Subscriptions subscriptions;
   Lease lease;
   Requests requests;
+  Inquiries inquiries;
   Publisher publisher;
+  Warnings read_warnings;
   double heartbeat = 0;  // s
   std::optional<Error> ended;
 
-  bool call_waits() const { return !requests.empty() || !publisher.empty() || subscriptions.changing(); }
+  bool call_waits() const { return !requests.empty() || inquiries.has_caller() || !publisher.empty() || subscriptions.changing(); }
 
   Json save() {
     if (ended && identity_.temporary()) throw Error("closed", "the session ended with its client; call state() before close(), or set a client ID");
@@ -103,6 +109,7 @@ class Session {
     subscriptions.tick();
     lease.tick();
     requests.tick();
+    inquiries.tick();
     publisher.tick();
   }
 
@@ -130,6 +137,7 @@ class Session {
     ended = error;
     subscriptions.end(error);
     requests.end(error);
+    inquiries.end(error);
     publisher.end(error);
   }
 
@@ -156,6 +164,7 @@ class Session {
     link.clock = {};
     link.clock.observe(number_field(welcome, "clock"), link.now);
     lease.renew();
+    inquiries.attach();
     requests.attach();
     publisher.attach();
     Json fields = {{"url", without_query(url_)}, {"resumed", resumed}};
@@ -167,8 +176,9 @@ class Session {
     const std::string_view op = message->type;
     const Json& fields = message->fields;
     if (op == "notify") {
-      std::string group = inbox.may_drop() ? subscriptions.group_of(message->matches) : "";
-      return inbox.receive_notification(message, subscriptions.keep_only_latest(message->matches), std::move(group));
+      const bool is_latest = subscriptions.keep_only_latest(message->matches);
+      std::string group = is_latest || inbox.may_drop() ? subscriptions.group_of(message->matches) : "";
+      return inbox.receive_notification(message, is_latest, std::move(group));
     }
     if (op == "gap") return inbox.receive_gap(message);
     if (op == "discarded" && !identity_.temporary()) {  // a random ID had no predecessor, only an unanswered hello
@@ -187,7 +197,7 @@ class Session {
       roster.observe_term(fields);
     }
     if (op != "reply" && op != "error") return;
-    if (requests.receive_answer(fields) || publisher.receive_answer(fields)) return;
+    if (inquiries.receive_answer(fields) || requests.receive_answer(fields) || publisher.receive_answer(fields)) return;
     if (op == "reply") subscriptions.receive_reply(string_field(fields, "id"));
     else subscriptions.receive_error(message);
   }

@@ -53,6 +53,13 @@ Json describe(const callboard::Subscription& subscription) {
   return {{"id", subscription.id}, {"sources", subscription.sources}, {"robots", subscription.robots}, {"warning", subscription.warning}};
 }
 
+Json describe(const callboard::Event& match) { return {{"robot", match.robot()}, {"time", match.time()}, {"values", match.values()}}; }
+
+callboard::Velocity velocity_of(const Json& args) {
+  return {.forward = args.value("forward", 0.0), .turn = args.value("turn", 0.0), .sideways = args.value("sideways", 0.0),
+          .duration = Seconds(args.value("duration", 0.0)), .detach = args.value("detach", false)};
+}
+
 void print_event(const callboard::Event& event) {
   Json fields = event.json();
   fields["event"] = event.type();
@@ -136,6 +143,14 @@ class Driver {
   Json call(const std::string& action, Json args) {
     if (action == "subscribe") return describe(client_.subscribe(args["condition"], args));
     if (action == "update") return describe(client_.update(args["id"], args));
+    if (action == "read") return args.contains("select") ? client_.read_all(args["robot"], args["select"]) : client_.read(args["robot"], args["expression"]);
+    if (action == "wait_until" || action == "watch") return wait(action, args);
+    if (action == "velocity") return client_.velocity(args["robot"], velocity_of(args));
+    if (action == "stop_robot") return client_.stop(args["robot"]);
+    if (action == "sleep") {
+      client_.sleep(Seconds(args["seconds"].get<double>()), args.value("robot", ""));
+      return {};
+    }
     if (action == "list") return client_.list(args["what"]);
     if (action == "list_partial") return client_.list_partial(args["what"]);
     if (action == "poll") return client_.next(Seconds(args["timeout"].get<double>())).has_value();
@@ -148,6 +163,18 @@ class Driver {
     const std::lock_guard lock(handling_);
     if (action == "close") client_.close();
     return action == "state" ? client_.state() : Json();
+  }
+
+  Json wait(const std::string& action, Json args) {
+    const std::string condition = extract(args, "condition");
+    if (action == "wait_until") return describe(client_.wait_until(condition, args));
+    const Json count = extract(args, "count");
+    Json matches = Json::array();
+    for (const auto& match : client_.watch(condition, args)) {
+      matches.push_back(describe(match));
+      if (matches.size() == count) break;
+    }
+    return matches;
   }
 
   void publish(Json args) {

@@ -1,15 +1,16 @@
-// The C++23 client library for Callboard. It delivers each match of a condition once, in order.
+// The C++23 client library for Callboard. It drives robots, and delivers each match of a condition once, in order.
 //
 //   callboard::Client client;
-//   client.subscribe("laser.front < 0.8", {{"trigger", "change"}});
-//   while (auto event = client.next()) {
-//     if (event->is_match()) client.stop(event->robot());
-//   }
+//   client.velocity("r0", {.forward = 0.3});
+//   client.wait_until("laser.front < 0.5", {{"robot", "r0"}, {"timeout", 30}});
+//   client.stop("r0");
 #pragma once
 
 #include <chrono>
 #include <cstdint>
 #include <future>
+#include <generator>
+#include <map>
 #include <memory>
 #include <optional>
 #include <stdexcept>
@@ -51,9 +52,9 @@ struct Config {
   std::string client;      // a durable ID; by default a random one, whose session ends with close
   bool anonymous = false;  // no ID, so notifications are lost while disconnected
   Json resume;             // the state() of an earlier client
-  bool quiet = false;      // do not report failed connection attempts or problems of velocities on standard error
+  bool quiet = false;      // do not print failed connection attempts and warnings on standard error
 
-  Seconds timeout{10};          // how long a call waits while no broker is connected
+  Seconds timeout{10};          // how long a call waits while no broker is connected; waits have their own
   Seconds connect_timeout{10};  // for one broker's handshake, and again for its welcome
   Seconds min_backoff{0.1};     // between rounds of connection attempts; doubles up to max_backoff
   Seconds max_backoff{5};
@@ -86,6 +87,8 @@ class Event {
   // The reading, and a subscription's selected values. Each is null if absent.
   const Json& reading() const;
   const Json& values(const std::string& subscription) const;
+  // The values of the first subscription, which suits a match of wait_until or watch.
+  const Json& values() const;
   // All fields, by their names in the protocol. NaN and infinity are null.
   const Json& json() const;
 
@@ -115,6 +118,15 @@ struct Subscription {
   std::string warning;       // a likely mistake, or empty
 };
 
+// Velocity is the speed of a robot's base.
+struct Velocity {
+  double forward = 0;   // m/s
+  double turn = 0;      // rad/s, positive to the left
+  double sideways = 0;  // m/s, positive to the left; most bases cannot
+  Seconds duration{0};  // of the robot's time, after which it stops; 0 is no limit
+  bool detach = false;  // the velocity continues after the program has ended
+};
+
 // Client keeps a session on a thread of its own, so the program may block elsewhere.
 // Any thread may call it, but only one may take events. Calls wait for their answer and
 // throw Error. Options are objects with the protocol's field names.
@@ -126,10 +138,26 @@ class Client {
   Client(const Client&) = delete;
   Client& operator=(const Client&) = delete;
 
+  // Returns the value of an expression in the robot's latest whole step. It overtakes waiting
+  // notifications, and throws "blind" instead of returning an outdated value.
+  Json read(const std::string& robot, const std::string& expression);
+  // Like read, for a map of names to expressions. Returns an object, whose values are from one step.
+  Json read_all(const std::string& robot, const std::map<std::string, std::string>& expressions);
+  // Returns the first match of a condition, at once if it already holds. Options: robot, timeout (seconds of
+  // the robot's time), allow_blind, and those of subscribe but id. It never hides a fault, but throws
+  // "blind", "interrupted", "lost", "timeout" or "ended".
+  Event wait_until(const std::string& condition, const Json& options = {});
+  // Yields each match, with the options and errors of wait_until. It ends at the timeout, with the run, or when
+  // the generator is destroyed, which must happen before the client is.
+  [[nodiscard]] std::generator<Event> watch(const std::string& condition, const Json& options = {});
+  // Waits for that much of a robot's time. Without a robot, the first to reach the time ends it.
+  void sleep(Seconds duration, const std::string& robot = "");
+
   // Options: id, robots, devices, trigger, min_interval, for, select, keep, initial, messages.
   Subscription subscribe(const std::string& condition, const Json& options = {});
   // Changes the condition or options, without losing a notification.
   Subscription update(const std::string& id, const Json& changes);
+  // Ends a subscription. Notifications that have arrived stay in the queue.
   void unsubscribe(const std::string& id);
 
   // Marks the previous event as handled, and returns the next. Returns nothing after close
@@ -145,11 +173,14 @@ class Client {
   Json command(const std::string& robot, const std::string& name, const Json& args = {}, const Json& options = {});
   // Like command, but does not wait.
   [[nodiscard]] Reply start_command(const std::string& robot, const std::string& name, const Json& args = {}, const Json& options = {});
+  // Ends every motion and goal of a robot, or of all that match a pattern.
   Json stop(const std::string& robot) { return command(robot, "stop"); }
   // Returns a simulated robot, or all that match a pattern, to the start, and begins a new trial.
   Json reset(const std::string& robot) { return command(robot, "reset"); }
-  // Drives a robot, or all that match a pattern, at the given m/s, m/s and rad/s. A robot stops after
-  // the duration, which counts its own time, or when the client closes.
+  // Drives a robot, or all that match a pattern, until the next command or the client's end:
+  // velocity("r0", {.forward = 0.3, .turn = 0.1}). It does not wait for the duration.
+  Json velocity(const std::string& robot, const Velocity& velocity);
+  // The same with positional speeds. Note that sideways precedes turn.
   Json velocity(const std::string& robot, double forward, double sideways, double turn, Seconds duration) {
     return command(robot, "velocity", {forward, sideways, turn, duration.count()});
   }
@@ -170,6 +201,9 @@ class Client {
   // Stops the client's velocities, disconnects within a second, and then ends the calls that wait.
   // The destructor also does this.
   void close();
+  // Makes Ctrl-C close this client, and then end the process as it would have. It replaces the
+  // process's handler for SIGINT, so call it for only one client.
+  void exit_on_interrupt();
 
  private:
   std::unique_ptr<detail::Engine> engine_;
