@@ -125,7 +125,7 @@ func drive() {
 			})
 			<-begun // commands keep the script's order
 		default:
-			if c.Do == "request" { // so that what cancels it finds it
+			if c.Do == "request" || c.Do == "wait_until" || c.Do == "watch" { // so that what cancels it finds it
 				ctx, cancel := context.WithCancel(context.Background())
 				d.locked(func() { d.asked[c.Tag] = asking{ctx, cancel} })
 			}
@@ -173,6 +173,8 @@ func (d *goDriver) call(c call) {
 	case "command":
 		d.locked(func() { ctx = d.asked[c.Tag].ctx })
 		v, err = d.client.Command(ctx, args[callboard.Command](c))
+	case "read", "wait_until", "watch", "sleep", "velocity", "stop_robot":
+		v, err = d.robotCall(c)
 	case "publish":
 		err = d.publish(ctx, c)
 	case "stream":

@@ -67,6 +67,7 @@ type Client struct {
 	dones      []answered           // answers that were sent lately
 	doneBytes  int                  // of their texts
 	started    bool
+	wasLate    bool          // the program has been warned that it is slow
 	ended      bool          // no call is answered any more
 	err        error         // why Run ended
 	done       chan struct{} // closed when Run has ended
@@ -105,6 +106,7 @@ func New(config Config) (*Client, error) {
 		config: config, log: config.Logger,
 		queue:     newQueue(config.QueueCount, config.QueueBytes),
 		fresh:     true,
+		inquiries: inquiries{createdAt: time.Now()},
 		roster:    newRoster(config),
 		moves:     make(chan *move),
 		news:      make(chan struct{}, 1),
@@ -373,6 +375,7 @@ func (c *Client) deliver(ctx context.Context) {
 		case c.config.HandleMany != nil:
 			many = many[:0]
 			for i := range items {
+				c.noteTaken(&items[i])
 				many = append(many, items[i].event)
 			}
 			if !c.config.HandleMany(many) {
@@ -380,18 +383,35 @@ func (c *Client) deliver(ctx context.Context) {
 			}
 			clear(many)
 		case c.config.Handle != nil:
+			c.noteTaken(&items[0])
 			c.config.Handle(items[0].event)
 		default:
-			select {
-			case c.events <- items[0].event:
-			case <-ctx.Done():
-				return
+			if !c.offer(ctx, &items[0]) {
+				continue
 			}
 		}
 		for i := range items {
 			c.handled(items[i])
 		}
 		clear(items)
+	}
+}
+
+// offer sends an item to Events, and reports whether the program has received it before a newer
+// one replaced it or ctx ended.
+func (c *Client) offer(ctx context.Context, it *item) bool {
+	for {
+		select {
+		case c.events <- it.event:
+			c.noteTaken(it)
+			return true
+		case <-c.queue.replaced:
+			if c.withdrawOffer(it) {
+				return false
+			}
+		case <-ctx.Done():
+			return false
+		}
 	}
 }
 
@@ -416,6 +436,9 @@ func (c *Client) handled(it item) {
 		return
 	}
 	it.sequence.incarnation[stageHandled] = it.incarnation
+	if it.seq == it.sequence.latest.lastOther {
+		defer c.releaseWaiting(it.sequence)
+	}
 	if c.conn == nil {
 		it.sequence.handle(it.seq, it.bytes)
 		return
@@ -450,15 +473,6 @@ func (c *Client) acknowledgeSoon(conn *connection, s *sequence, wire, before uin
 // full reports that a batch of acknowledgements is, or that the broker waits for one.
 func (c *Client) full(s *sequence, due uint64) bool {
 	return s.prompt || s.released > s.acked || due >= uint64(c.config.AckCount) || s.bytes >= c.config.AckBytes
-}
-
-// onlyLatest reports whether all subscriptions of a notification keep the
-// latest only.
-func (c *Client) onlyLatest(all []protocol.Matched) bool {
-	return !slices.ContainsFunc(all, func(m protocol.Matched) bool {
-		e := c.entries[m.ID]
-		return e == nil || e.current.Keep != protocol.KeepLatest
-	})
 }
 
 // acks returns the acknowledgements to write over conn now; wait: others are due

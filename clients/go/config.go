@@ -97,9 +97,12 @@ type Config struct {
 	// dropped and resumed when half is handled. Default 65,536 and 64 MiB.
 	QueueCount int
 	QueueBytes int
+	// AllowLate turns off the warning that the program takes notifications over 1 s late, for
+	// a program that only stores or forwards them. Default: it is logged once.
+	AllowLate bool
 	// Logger gets what happens to the connection. Default: none, except that
-	// failed tasks, rejected certificates and the warnings of a live Steps loop
-	// go to slog.Default.
+	// failed tasks, rejected certificates and the warnings about velocities, waits,
+	// reads and late notifications go to slog.Default.
 	Logger *slog.Logger
 }
 

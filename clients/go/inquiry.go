@@ -1,6 +1,7 @@
 package callboard
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"slices"
@@ -10,8 +11,10 @@ import (
 	"callboard/subscribe/protocol"
 )
 
-// brokerCheck is how often an overdue inquiry checks that the client still has a broker.
-const brokerCheck = 100 * time.Millisecond
+const (
+	brokerCheck = 100 * time.Millisecond // how often an overdue inquiry checks that the client has a broker
+	minOutage   = time.Second            // a shorter one, as in a move, ends no wait
+)
 
 // inquiry is a read or wait request. Repeating one is harmless, so it bypasses the command queue, and
 // is sent again after each welcome until it is answered.
@@ -26,6 +29,7 @@ type inquiry struct {
 type inquiries struct {
 	open       []*inquiry // oldest first
 	attachment uint64     // counts the client's connections
+	createdAt  time.Time  // the start of the outage before the first connection
 	closed     error      // the answer to all of them once the client is ending
 }
 
@@ -79,6 +83,9 @@ func (c *Client) startInquiry(message func(id string, attachment uint64) any) (*
 // awaitInquiry returns an inquiry's result. From the deadline on, it fails with errNoBroker if the
 // client has none. A zero deadline never comes.
 func (c *Client) awaitInquiry(ctx context.Context, q *inquiry, deadline time.Time) (json.RawMessage, error) {
+	c.queue.callers.Add(1)
+	defer c.queue.callers.Add(-1)
+	signal(c.queue.drain) // a reconnect may be waiting for room
 	var overdue <-chan time.Time
 	if !deadline.IsZero() {
 		overdue = time.After(time.Until(deadline))
@@ -106,11 +113,11 @@ func (c *Client) abandonInquiry(q *inquiry) {
 	c.inquiries.finish(q.id, answer{})
 }
 
-// hasBroker also counts the moment between two connections of a move. It locks mu.
+// hasBroker is also true in a short outage. It locks mu.
 func (c *Client) hasBroker() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	return c.conn != nil || c.owed != nil || time.Since(c.lost) < brokerCheck
+	return c.conn != nil || time.Since(cmp.Or(c.lost, c.inquiries.createdAt)) < minOutage
 }
 
 // answerInquiry takes an answer on the connection in use. During a move, an error may only mean

@@ -23,8 +23,12 @@ type live struct {
 	started time.Time
 	reader  sync.WaitGroup
 	cancel  context.CancelFunc // of the reader; nil while none runs
+	arrived chan struct{}      // cap 1: the replay has a whole step
+	room    chan struct{}      // cap 1: the reader may have room again
 
 	mu       sync.Mutex
+	reading  context.Context // of the reader; nil while none runs
+	replay   replay
 	pending  map[string]arrival
 	arrivals uint64
 	skipped  uint64
@@ -37,7 +41,13 @@ type arrival struct {
 }
 
 func newLive(c *Client, first []*Notification) *live {
-	l := &live{client: c, drive: newDrive(c), started: time.Now(), pending: map[string]arrival{}}
+	l := &live{
+		client: c, drive: newDrive(c), started: time.Now(), pending: map[string]arrival{},
+		arrived: make(chan struct{}, 1), room: make(chan struct{}, 1),
+	}
+	c.mu.Lock()
+	l.replay.received = c.handledNums()
+	c.mu.Unlock()
 	for _, n := range first {
 		l.take(n)
 	}
@@ -50,10 +60,7 @@ func (l *live) step(ctx context.Context) (*Step, error) {
 		return nil, err
 	}
 	if l.cancel == nil {
-		reading, cancel := context.WithCancel(ctx)
-		l.cancel = cancel
-		l.setRunning(true)
-		l.reader.Go(func() { l.read(reading) })
+		l.enter(ctx)
 	}
 	l.client.mu.Lock()
 	batch, err := l.client.lockstep.takeBatch()
@@ -63,10 +70,15 @@ func (l *live) step(ctx context.Context) (*Step, error) {
 	}
 	l.drive.turn(batch, l.silent())
 	for due := time.Now().Add(stepIdle); ; {
+		if l.hasWholeStep() {
+			return l.finish(), nil
+		}
 		before, _, _ := l.state()
 		select {
 		case <-ctx.Done():
 			return nil, ctx.Err()
+		case <-l.arrived:
+			continue
 		case <-time.After(stepQuiet):
 		}
 		switch arrivals, pending, err := l.state(); {
@@ -78,11 +90,29 @@ func (l *live) step(ctx context.Context) (*Step, error) {
 	}
 }
 
+// enter starts the reader.
+func (l *live) enter(ctx context.Context) {
+	reading, cancel := context.WithCancel(ctx)
+	l.cancel = cancel
+	l.setRunning(true)
+	l.reader.Go(func() { l.read(reading) })
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.reading = reading
+	l.askForReplay()
+}
+
+func (l *live) hasWholeStep() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.replay.hasWholeStep()
+}
+
 func (l *live) state() (arrivals uint64, pending bool, err error) {
 	refusal := l.drive.refused()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.arrivals, len(l.pending) > 0, cmp.Or(refusal, l.err)
+	return l.arrivals, len(l.pending)+len(l.replay.queued) > 0, cmp.Or(refusal, l.err)
 }
 
 func (l *live) finish() *Step {
@@ -90,6 +120,22 @@ func (l *live) finish() *Step {
 	step.LimitedBy, step.Interrupted = l.drive.report()
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	step.Skipped = l.skipped
+	l.skipped = 0
+	if l.replay.isLive() {
+		l.fillLive(step)
+		return step
+	}
+	l.replay.fill(step)
+	signal(l.room)
+	if len(step.Notifications) == 0 || !l.replay.isReplaying() {
+		l.askForReplay()
+	}
+	return step
+}
+
+// fillLive moves the pending notifications into a step. mu is held.
+func (l *live) fillLive(step *Step) {
 	var all []arrival
 	for _, a := range l.pending {
 		all = append(all, a)
@@ -98,9 +144,7 @@ func (l *live) finish() *Step {
 	for _, a := range all {
 		step.Notifications = append(step.Notifications, a.notification)
 	}
-	step.Skipped, l.skipped = l.skipped, 0
 	clear(l.pending)
-	return step
 }
 
 // leave stops the robots, and leaves the client's events to the program. l may be nil.
@@ -110,6 +154,9 @@ func (l *live) leave() {
 	}
 	l.cancel()
 	l.cancel = nil
+	l.mu.Lock()
+	l.reading = nil
+	l.mu.Unlock()
 	l.reader.Wait()
 	l.drive.halt()
 	l.setRunning(false)
@@ -139,18 +186,29 @@ func (l *live) silent() map[string]string {
 	return silent
 }
 
-// read also runs during the loop's body, so that no backlog forms at the broker.
+// read also runs during the loop's body, so that no backlog of live robots forms at the broker.
 func (l *live) read(ctx context.Context) {
 	for {
 		select {
 		case <-ctx.Done():
 			return
-		case event := <-l.client.events:
+		case <-l.room:
+		case event := <-l.eventsIfRoom():
 			if !l.take(event) {
 				return
 			}
 		}
 	}
+}
+
+// eventsIfRoom returns nil while a replay must wait for the loop.
+func (l *live) eventsIfRoom() <-chan Event {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.replay.isFull() {
+		return nil
+	}
+	return l.client.events
 }
 
 // take handles an event, and reports whether the loop can continue.
@@ -171,8 +229,22 @@ func (l *live) take(event Event) bool {
 	return l.err == nil
 }
 
-// add replaces the device's older notification, unless either reports a transition.
 func (l *live) add(n *Notification) {
+	if l.replay.isLive() {
+		l.addLive(n)
+		return
+	}
+	l.arrivals++
+	l.replay.add(n)
+	if !l.replay.isReplaying() {
+		l.askForReplay()
+	} else if n.Time != l.replay.queued[0].Time {
+		signal(l.arrived)
+	}
+}
+
+// addLive replaces the device's older notification, unless either reports a transition.
+func (l *live) addLive(n *Notification) {
 	l.arrivals++
 	key := fmt.Sprintf("%q %q %d", n.Robot, n.Interface, n.Index)
 	l.client.mu.Lock()

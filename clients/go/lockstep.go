@@ -18,7 +18,7 @@ type StepCommand = protocol.StepCommand
 // Step is one step of a simulation, or of live robots. Its methods may be called from any goroutine.
 type Step struct {
 	Number        uint64  // from 1
-	Time          float64 // simulated seconds; live: real seconds since the first loop began
+	Time          float64 // simulated or recorded seconds; live: real seconds since the first loop began
 	Done          bool    // this is the last step, so its commands are not sent; never live
 	Notifications []*Notification
 	// LimitedBy lists by robot the rules that reduced a velocity queued in the previous step.
@@ -82,6 +82,7 @@ func (*stepped) event() {}
 //
 // Against a live broker, the readings pace the loop and it survives a lost connection. A
 // velocity ends 0.5 s after the loop last advanced, and leaving the loop stops the robots.
+// On a replay, a step has the notifications of one timestamp, none is skipped, and the last step is Done.
 //
 // An error is final: a refused command or failed subscription (*Error), a lost
 // connection (ErrLost), or the end of ctx. Steps consumes Events, so the program
@@ -123,6 +124,7 @@ func (c *Client) step(ctx context.Context) (*Step, error) {
 		step, err := l.live.step(ctx)
 		if err == nil {
 			step.Number = l.number + 1
+			l.done = step.Done
 		}
 		return step, err
 	}

@@ -2,8 +2,10 @@ package callboard
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"sync/atomic"
+	"time"
 )
 
 // item is an event on its way to the program, with what to count once it is
@@ -14,6 +16,10 @@ type item struct {
 	sequence *sequence // nil: not numbered
 	seq      uint64
 	bytes    int
+
+	arrived   time.Time
+	mayBeLate bool   // it is a notification, and not only of subscriptions that keep the latest
+	topic     string // see Client.topicOf
 
 	incarnation uint64 // of seq
 	revision    revision
@@ -35,17 +41,20 @@ type queue struct {
 	ready  chan struct{} // cap 1: there is something, or the end
 	drain  chan struct{} // cap 1: something was taken
 
+	replaced chan struct{} // cap 1: an item that was taken has been replaced
+
 	maxCount, maxBytes int
 
 	keepsBacklog bool // of a resumed client: unread notifications use the reserve, and are not acknowledged
 
-	lockstep   atomic.Bool // lifts the limits, because a step must arrive whole
-	unattended atomic.Bool // the program has never asked for an event
+	lockstep   atomic.Bool  // lifts the limits, because a step must arrive whole
+	unattended atomic.Bool  // the program has never asked for an event
+	callers    atomic.Int32 // reads and waits that are open
 }
 
 func newQueue(maxCount, maxBytes int) *queue {
 	return &queue{
-		ready: make(chan struct{}, 1), drain: make(chan struct{}, 1),
+		ready: make(chan struct{}, 1), drain: make(chan struct{}, 1), replaced: make(chan struct{}, 1),
 		maxCount: maxCount, maxBytes: maxBytes,
 	}
 }
@@ -67,12 +76,15 @@ func (q *queue) fits(bytes int) bool {
 	switch {
 	case q.lockstep.Load():
 		return true
-	case q.unattended.Load():
+	case q.mayUseReserve():
 		// A gap may follow each unread notification.
 		return (count-reserveCount)/2 < q.maxCount && q.bytes-reserveBytes < q.maxBytes
 	}
 	return count < q.maxCount && (count == 0 || q.bytes+bytes <= q.maxBytes)
 }
+
+// mayUseReserve reports whether the program cannot be expected to take events now.
+func (q *queue) mayUseReserve() bool { return q.unattended.Load() || q.callers.Load() > 0 }
 
 // force adds an item about the connection itself, of which there are
 // at most a few a connection.
@@ -97,6 +109,16 @@ func (q *queue) rewrite(edit func([]item) []item) {
 	q.bytes = 0
 	for i := range q.items {
 		q.bytes += q.items[i].bytes
+	}
+}
+
+// edit lets a function change the waiting items. It returns the index of one to remove, or -1.
+func (q *queue) edit(change func([]item) (removed int)) {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	if i := change(q.items[q.head:]); i >= 0 {
+		q.bytes -= q.items[q.head+i].bytes
+		q.items = slices.Delete(q.items, q.head+i, q.head+i+1)
 	}
 }
 
@@ -158,12 +180,12 @@ func (q *queue) close() {
 	signal(q.ready)
 }
 
-// half waits until at most half of the limits waits, unless nobody listens and the reserve has room.
+// half waits until at most half of the limits waits, unless the reserve may be used and has room.
 func (q *queue) half(ctx context.Context) error {
 	for {
 		q.mu.Lock()
 		below := (len(q.items)-q.head)*2 <= q.maxCount && q.bytes*2 <= q.maxBytes
-		hasReserve := q.unattended.Load() && q.fits(0)
+		hasReserve := q.mayUseReserve() && q.fits(0)
 		q.mu.Unlock()
 		if below || hasReserve {
 			return nil

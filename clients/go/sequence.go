@@ -21,6 +21,8 @@ type sequence struct {
 
 	released   uint64 // last seq that may be acknowledged although it is unread
 	unreleased int    // bytes of the unread items after it
+
+	latest latest
 }
 
 // settled is the last seq that the broker need not keep.

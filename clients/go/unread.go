@@ -15,7 +15,7 @@ const maxUnreleased = 256 << 10
 // defaultWindow applies if a welcome names none.
 const defaultWindow = 1024
 
-// The queue has this much more room for other events until the program listens.
+// The queue has this much more room for other events until the program listens, and while it reads or waits.
 const (
 	reserveCount = 1 << 16
 	reserveBytes = 64 << 20

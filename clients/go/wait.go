@@ -16,6 +16,7 @@ type Wait struct {
 	Robot  string
 	Robots []string
 	// Timeout counts the robot's time, and real time while the robot has none. Default: no limit.
+	// One below a microsecond allows no waiting at all.
 	Timeout time.Duration
 	// AllowBlind only logs a robot for which the condition is blind, even if the call names it or
 	// the program drives it.
@@ -48,7 +49,7 @@ func (w Wait) request() (protocol.Wait, error) {
 		request.Robots = []string{w.Robot}
 	}
 	if w.Timeout != 0 {
-		request.Timeout = new(w.Timeout.Seconds())
+		request.Timeout = new(w.Timeout.Truncate(time.Microsecond).Seconds())
 	}
 	return request, nil
 }

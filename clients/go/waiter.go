@@ -59,6 +59,7 @@ func (w *waiter) run(ctx context.Context, yield func(Notification) bool) error {
 		if err != nil {
 			return err
 		}
+		matchedAt := time.Now().Add(-toDuration(batch.Age))
 		for _, text := range batch.Matches {
 			if err := ctx.Err(); err != nil {
 				return err
@@ -66,6 +67,9 @@ func (w *waiter) run(ctx context.Context, yield func(Notification) bool) error {
 			match, err := decodeNotification(incoming{text: text})
 			if err != nil {
 				return fmt.Errorf("callboard: the broker's match is malformed: %w", err)
+			}
+			if !w.request.Once && w.request.Keep != protocol.KeepLatest {
+				w.client.warnIfLate(time.Since(matchedAt))
 			}
 			if !yield(*match) {
 				return nil

@@ -35,6 +35,9 @@ func obey(ctx context.Context, client *callboard.Client) error {
 			seqs += fmt.Sprint(" ", n.Seq)
 		}
 		fmt.Printf("step%s skipped %d\n", seqs, step.Skipped)
+		if step.Done {
+			fmt.Println("done")
+		}
 		for robot, rules := range step.LimitedBy {
 			fmt.Println("limited", robot, rules[0])
 		}
@@ -45,6 +48,8 @@ func obey(ctx context.Context, client *callboard.Client) error {
 			values := n.Values("near")
 			switch name, _ := values["do"].(string); name {
 			case "":
+			case "time":
+				fmt.Println("time", step.Time)
 			case "leave":
 				return nil
 			case "hang":

@@ -77,7 +77,7 @@ func (w *watchers) subscribe(ctx context.Context, url, way string) error {
 		sub.Trigger = protocol.TriggerChange
 	}
 	for range w.count {
-		c, err := client.Dial(ctx, client.Config{Brokers: []string{"ws" + strings.TrimPrefix(url, "http") + "/ws"}, Dial: w.dial, Handle: w.notified})
+		c, err := client.Dial(ctx, client.Config{Brokers: []string{"ws" + strings.TrimPrefix(url, "http") + "/ws"}, Dial: w.dial, Handle: w.notified, AllowLate: true})
 		if err != nil {
 			return err
 		}

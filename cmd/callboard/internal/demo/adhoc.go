@@ -152,7 +152,7 @@ func (f *field) run(ctx context.Context) error {
 func (f *field) program(ctx context.Context, i int, robot string) error {
 	client, err := callboard.New(callboard.Config{
 		Brokers: []string{f.n.brokers[i].WebSocketURL()}, Client: "on-" + robot, Token: f.n.token,
-		Handle: func(e callboard.Event) { f.handle(robot, e) },
+		Handle: func(e callboard.Event) { f.handle(robot, e) }, AllowLate: true,
 	})
 	if err != nil {
 		return err

@@ -61,7 +61,7 @@ func (n *Cluster) roam(ctx context.Context) error {
 // run attaches to a broker, subscribes, and works until ctx ends.
 func (g *guide) run(ctx context.Context, first int) error {
 	client, err := callboard.New(callboard.Config{
-		Brokers: []string{g.n.brokers[first].WebSocketURL()}, Client: g.robot + "-guide", Token: g.n.token, Handle: g.handle,
+		Brokers: []string{g.n.brokers[first].WebSocketURL()}, Client: g.robot + "-guide", Token: g.n.token, Handle: g.handle, AllowLate: true,
 	})
 	if err != nil {
 		return err

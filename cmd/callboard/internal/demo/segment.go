@@ -25,7 +25,7 @@ func (n *Cluster) watchAll(ctx context.Context) error {
 	group, running := errgroup.WithContext(ctx)
 	for i, b := range n.brokers {
 		client, err := callboard.New(callboard.Config{
-			Brokers: []string{b.WebSocketURL()}, Client: "at-" + n.ids[i], Token: n.token, Handle: func(callboard.Event) {},
+			Brokers: []string{b.WebSocketURL()}, Client: "at-" + n.ids[i], Token: n.token, Handle: func(callboard.Event) {}, AllowLate: true,
 		})
 		if err != nil {
 			return err

@@ -83,7 +83,7 @@ func (n *Network) NewProgram(ctx context.Context, name string, at int, robots []
 	}
 	var err error
 	p.Client, err = callboard.Dial(ctx, callboard.Config{
-		Brokers: n.URLs(), Client: name, Choose: p.choose, Dial: p.dial, Handle: p.handle,
+		Brokers: n.URLs(), Client: name, Choose: p.choose, Dial: p.dial, Handle: p.handle, AllowLate: true,
 		ConnectTimeout: n.config.ConnectTimeout, BackoffMin: 20 * time.Millisecond, BackoffMax: 300 * time.Millisecond,
 	})
 	if err != nil {

@@ -44,7 +44,7 @@ func ImpliedBroker(env *cmdutil.Env) string { return cmp.Or(env.Getenv(BrokerVar
 
 // Connection makes the client's configuration of those flags.
 func Connection(env *cmdutil.Env, c *cli.Context, logger *slog.Logger) (callboard.Config, error) {
-	config := callboard.Config{Brokers: cmdutil.TextsOf(c, "broker"), Logger: logger}
+	config := callboard.Config{Brokers: cmdutil.TextsOf(c, "broker"), Logger: logger, AllowLate: true}
 	if env.Host != nil {
 		config.Dial = env.Host.DialContext
 		config.Jitter = env.Host.Jitter

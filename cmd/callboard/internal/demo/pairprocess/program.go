@@ -83,7 +83,7 @@ func newProgram(ctx context.Context, urls []string, dial dial, name string, step
 	p := &Program{step: step, newest: map[string]float64{}, told: map[string]time.Time{}, missed: map[string][]missing{}, seqs: map[string]uint64{}, ended: make(chan error, 1), delays: each}
 	var err error
 	p.client, err = callboard.New(callboard.Config{
-		Brokers: urls, Dial: dial, Client: name, BackoffMin: 10 * time.Millisecond, BackoffMax: 100 * time.Millisecond, Handle: p.take,
+		Brokers: urls, Dial: dial, Client: name, BackoffMin: 10 * time.Millisecond, BackoffMax: 100 * time.Millisecond, Handle: p.take, AllowLate: true,
 		Choose: func(current string, _ []callboard.Broker) []string {
 			if current != "" {
 				return []string{current}
