@@ -1,5 +1,14 @@
-// Package callboard is the Go client library for Callboard. It subscribes to
-// conditions on robot sensor readings and delivers each match once, in order.
+// Package callboard is the Go client library for Callboard. Six calls are enough for most robot
+// programs: [Client.Velocity], [Client.Stop], [Client.Read], [Client.WaitUntil], [Client.Watch] and
+// [Client.Sleep]. [Main] runs such a program.
+//
+//	err := client.Velocity(ctx, "r0", callboard.Velocity{Forward: 0.3})
+//	…
+//	_, err = client.WaitUntil(ctx, callboard.Wait{Condition: "laser.front < 0.5", Robot: "r0"})
+//	…
+//	err = client.Stop(ctx, "r0")
+//
+// A subscription delivers each match of a condition once, in order, also across a restart:
 //
 //	client, err := callboard.Dial(ctx, callboard.Config{Brokers: []string{"ws://127.0.0.1:8800/ws"}})
 //	…

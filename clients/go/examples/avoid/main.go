@@ -7,33 +7,20 @@ package main
 
 import (
 	"context"
-	"log"
-	"os"
-	"os/signal"
 
 	callboard "callboard/clients/go"
 )
 
-func main() {
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
-	defer stop()
-	client, err := callboard.Dial(ctx, callboard.Config{})
-	if err != nil {
-		log.Fatal(err)
-	}
-	defer client.Close()
+func main() { callboard.Main(callboard.Config{}, avoid) }
+
+func avoid(ctx context.Context, client *callboard.Client) error {
 	if _, err := client.Subscribe(ctx, callboard.Subscription{ID: "scan", Condition: "laser.count > 0"}); err != nil {
-		client.Close() // log.Fatal skips deferred calls
-		log.Fatal(err)
+		return err
 	}
 	turns := map[string]float64{} // a robot keeps its direction of turn until the path is clear
 	for step, err := range client.Steps(ctx) {
-		if ctx.Err() != nil { // Ctrl-C
-			return
-		}
 		if err != nil {
-			client.Close()
-			log.Fatal(err)
+			return err
 		}
 		for _, n := range step.Notifications {
 			scan, ok := n.Laser()
@@ -53,4 +40,5 @@ func main() {
 			step.Velocity(n.Robot, forward, 0, turns[n.Robot])
 		}
 	}
+	return nil
 }

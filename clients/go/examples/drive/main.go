@@ -1,5 +1,5 @@
-// Drive serves orders to drive a robot ahead; who asks is told how far it is, and when it
-// is there:
+// Drive serves orders to drive a robot ahead. It reports the progress of each, and answers
+// with the distance:
 //
 //	go run ./clients/go/examples/drive ws://127.0.0.1:8800/ws r0
 //	callboard request r0/drive '{"metres": 1.5}' --progress
@@ -12,7 +12,6 @@ import (
 	"log"
 	"math"
 	"os"
-	"os/signal"
 
 	callboard "callboard/clients/go"
 )
@@ -21,77 +20,55 @@ func main() {
 	if len(os.Args) != 3 {
 		log.Fatal("usage: drive BROKER ROBOT")
 	}
-	broker, robot := os.Args[1], os.Args[2]
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
-	defer stop()
-	client, err := callboard.Dial(ctx, callboard.Config{Brokers: []string{broker}})
-	if err != nil {
-		log.Fatal(err)
-	}
-	defer client.Close()
-	context.AfterFunc(ctx, client.Close) // on Ctrl-C: ends the subscriptions and Events
-	if _, err := client.Subscribe(ctx, callboard.Subscription{
-		ID: "where", Condition: "position.time >= 0", Robots: []string{robot}, MinInterval: 0.1, Keep: "latest",
-	}); err != nil {
-		client.Close() // log.Fatal skips deferred calls
-		log.Fatal(err)
-	}
-	places := make(chan callboard.Position) // where the robot is, for who wants to know
-	_, err = client.Serve(robot+"/drive", func(ctx context.Context, t *callboard.Task) (any, error) {
-		var order struct{ Metres float64 }
-		if err := json.Unmarshal(t.Body, &order); err != nil {
-			return nil, err
-		}
-		return drive(ctx, client, robot, places, order.Metres, t)
+	callboard.Main(callboard.Config{Brokers: os.Args[1:2]}, serve)
+}
+
+func serve(ctx context.Context, client *callboard.Client) error {
+	robot := os.Args[2]
+	server, err := client.Serve(robot+"/drive", func(ctx context.Context, t *callboard.Task) (any, error) {
+		return drive(ctx, client, robot, t)
 	})
 	if err != nil {
-		log.Fatal(err)
+		return err
 	}
 	fmt.Printf("serves %s/drive\n", robot)
-	for event := range client.Events() {
-		n, ok := event.(*callboard.Notification)
-		if !ok {
-			continue
-		}
-		if place, ok := n.Position(); ok {
-			select {
-			case places <- place:
-			default: // nobody wants to know
-			}
-		}
-	}
-	if err := client.Err(); err != nil {
-		log.Fatal(err)
+	select {
+	case <-ctx.Done():
+		return nil
+	case <-server.Done():
+		return server.Err()
 	}
 }
 
-type driven struct {
+type progress struct {
 	Driven float64 `json:"driven"`
 }
 
-func drive(ctx context.Context, client *callboard.Client, robot string, places <-chan callboard.Position, metres float64, t *callboard.Task) (any, error) {
-	command := func(name string, args ...any) error {
-		_, err := client.Command(context.Background(), callboard.Command{Robot: robot, Name: name, Args: args, TTL: 1})
-		return err
+func drive(ctx context.Context, client *callboard.Client, robot string, t *callboard.Task) (done progress, err error) {
+	var order struct{ Metres float64 }
+	if err := json.Unmarshal(t.Body, &order); err != nil || order.Metres <= 0 {
+		return done, err
 	}
-	defer command("stop") // also if the order is cancelled
-	var far driven
-	var begin callboard.Position
-	select {
-	case begin = <-places:
-	case <-ctx.Done():
-		return nil, ctx.Err()
+	start, err := client.ReadAll[float64](ctx, robot, map[string]string{"x": "position.x", "y": "position.y"})
+	if err != nil {
+		return done, err
 	}
-	for ; far.Driven < metres; t.Progress(far) {
-		if err := command("velocity", 0.4, 0, 0, 1); err != nil { // for a second at most
-			return nil, err
+	defer client.Stop(context.WithoutCancel(ctx), robot) // also if the order is cancelled
+	if err := client.Velocity(ctx, robot, callboard.Velocity{Forward: 0.4}); err != nil {
+		return done, err
+	}
+	moves := callboard.Wait{Condition: "position.time >= 0", Robot: robot, MinInterval: 0.1, Keep: "latest"}
+	for match, err := range client.Watch(ctx, moves) {
+		if err != nil {
+			return done, err
 		}
-		select {
-		case now := <-places:
-			far.Driven = math.Hypot(now.X-begin.X, now.Y-begin.Y)
-		case <-ctx.Done():
-			return nil, ctx.Err()
+		if now, ok := match.Position(); ok {
+			done.Driven = math.Hypot(now.X-start["x"], now.Y-start["y"])
 		}
+		if done.Driven >= order.Metres {
+			break
+		}
+		t.Progress(done)
 	}
-	return far, nil
+	return done, nil
 }

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"log"
 	"os"
-	"os/signal"
 
 	callboard "callboard/clients/go"
 )
@@ -17,24 +16,20 @@ func main() {
 	if len(os.Args) != 3 {
 		log.Fatal("usage: fleet BROKER ROBOTS")
 	}
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
-	defer stop()
-	client, err := callboard.Dial(ctx, callboard.Config{Brokers: os.Args[1:2]})
-	if err != nil {
-		log.Fatal(err)
-	}
-	defer client.Close()
+	callboard.Main(callboard.Config{Brokers: os.Args[1:2]}, monitor)
+}
+
+func monitor(ctx context.Context, client *callboard.Client) error {
 	context.AfterFunc(ctx, client.Close) // on Ctrl-C: ends the subscriptions and Events
 
 	// With trigger change a robot's state comes once, and when it is another.
 	for id, condition := range map[string]string{"moves": "position.speed > 0.01", "blocked": "position.stall"} {
-		_, err = client.Subscribe(ctx, callboard.Subscription{
+		_, err := client.Subscribe(ctx, callboard.Subscription{
 			ID: id, Condition: condition, Robots: os.Args[2:], Trigger: "change",
 			Select: map[string]string{"x": "position.x", "y": "position.y"},
 		})
 		if err != nil {
-			client.Close() // log.Fatal skips deferred calls
-			log.Fatal(err)
+			return err
 		}
 	}
 	words := map[string]map[bool]string{"moves": {true: "moves", false: "stands"}, "blocked": {true: "is blocked", false: "is free"}}
@@ -54,7 +49,5 @@ func main() {
 			fmt.Printf("attached to %s\n", e.Broker)
 		}
 	}
-	if err := client.Err(); err != nil {
-		log.Fatal(err)
-	}
+	return client.Err()
 }

@@ -1,4 +1,4 @@
-// Follow has a robot follow another one, whichever brokers read them. It goes on at
+// Follow has a robot follow another one, whichever brokers read them. It continues at
 // another broker when its own is lost.
 //
 //	go run ./clients/go/examples/follow r0 r1 ws://127.0.0.1:8800/ws ws://127.0.0.1:8900/ws
@@ -10,7 +10,6 @@ import (
 	"log"
 	"math"
 	"os"
-	"os/signal"
 	"time"
 
 	callboard "callboard/clients/go"
@@ -18,60 +17,50 @@ import (
 
 const distance = 1.0 // m, to stay behind the leader
 
+var place = map[string]string{"x": "position.x", "y": "position.y"}
+
 func main() {
 	if len(os.Args) < 4 {
 		log.Fatal("usage: follow LEADER FOLLOWER BROKER…")
 	}
-	leader, follower := os.Args[1], os.Args[2]
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
-	defer stop()
-	client, err := callboard.Dial(ctx, callboard.Config{Brokers: os.Args[3:]})
-	if err != nil {
-		log.Fatal(err)
-	}
-	defer client.Close()
-	context.AfterFunc(ctx, client.Close) // on Ctrl-C: ends the subscriptions and Events
-	// Only where they are now matters: what waits is replaced by what is newer.
-	_, err = client.Subscribe(ctx, callboard.Subscription{
-		ID: "where", Condition: "position.time >= 0", Robots: []string{leader, follower}, MinInterval: 0.1, Keep: "latest",
-	})
-	if err != nil {
-		client.Close() // log.Fatal skips deferred calls
-		log.Fatal(err)
-	}
+	callboard.Main(callboard.Config{Brokers: os.Args[3:], Handle: printBroker}, follow)
+}
 
-	where := map[string]callboard.Position{}
-	var told time.Time
-	for event := range client.Events() {
-		switch e := event.(type) {
-		case *callboard.Attached:
-			fmt.Printf("attached to %s\n", e.Broker)
-		case *callboard.Notification:
-			position, ok := e.Position()
-			if !ok {
-				continue
-			}
-			where[e.Robot] = position
-			if e.Robot != follower || len(where) < 2 {
-				continue
-			}
-			dx, dy := where[leader].X-position.X, where[leader].Y-position.Y
-			ahead := math.Hypot(dx, dy)
-			turn := math.Remainder(math.Atan2(dy, dx)-position.Yaw, 2*math.Pi)
-			speed := max(0, min(0.6, ahead-distance)) * math.Cos(min(math.Abs(turn), math.Pi/2))
-			_, err := client.Command(ctx, callboard.Command{
-				Robot: follower, Name: "velocity", Args: []any{speed, 0, max(-1, min(1, 2*turn))}, TTL: 0.5,
-			})
-			if err != nil {
-				log.Print(err) // the next one may get through
-			}
-			if time.Since(told) > time.Second {
-				told = time.Now()
-				fmt.Printf("%s is %.1f m ahead\n", leader, ahead)
-			}
+func printBroker(event callboard.Event) {
+	if attached, ok := event.(*callboard.Attached); ok {
+		fmt.Printf("attached to %s\n", attached.Broker)
+	}
+}
+
+func follow(ctx context.Context, client *callboard.Client) error {
+	leader, follower := os.Args[1], os.Args[2]
+	var printedAt time.Time
+	// Only the present pose matters, so the watch skips older ones.
+	moves := callboard.Wait{Condition: "position.time >= 0", Robot: follower, MinInterval: 0.1, Keep: "latest"}
+	for match, err := range client.Watch(ctx, moves) {
+		if err != nil {
+			return err
+		}
+		own, ok := match.Position()
+		if !ok {
+			continue
+		}
+		target, err := client.ReadAll[float64](ctx, leader, place)
+		if err != nil {
+			return err
+		}
+		dx, dy := target["x"]-own.X, target["y"]-own.Y
+		ahead := math.Hypot(dx, dy)
+		turn := math.Remainder(math.Atan2(dy, dx)-own.Yaw, 2*math.Pi)
+		speed := max(0, min(0.6, ahead-distance)) * math.Cos(min(math.Abs(turn), math.Pi/2))
+		err = client.Velocity(ctx, follower, callboard.Velocity{Forward: speed, Turn: max(-1, min(1, 2*turn))})
+		if err != nil && ctx.Err() == nil {
+			log.Print(err) // the next one may get through
+		}
+		if time.Since(printedAt) > time.Second {
+			printedAt = time.Now()
+			fmt.Printf("%s is %.1f m ahead\n", leader, ahead)
 		}
 	}
-	if err := client.Err(); err != nil {
-		log.Fatal(err)
-	}
+	return nil
 }

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"log"
 	"os"
-	"os/signal"
 
 	callboard "callboard/clients/go"
 )
@@ -17,48 +16,25 @@ func main() {
 	if len(os.Args) != 3 {
 		log.Fatal("usage: near BROKER ROBOT")
 	}
-	broker, robot := os.Args[1], os.Args[2]
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
-	defer stop()
-	client, err := callboard.Dial(ctx, callboard.Config{Brokers: []string{broker}})
-	if err != nil {
-		log.Fatal(err)
-	}
-	defer client.Close()
-	context.AfterFunc(ctx, client.Close) // on Ctrl-C: ends the subscription and Events
-	command := func(name string, args ...any) (succeeded bool) {
-		_, err := client.Command(ctx, callboard.Command{Robot: robot, Name: name, Args: args})
-		if err != nil {
-			log.Printf("%s: %v", name, err)
-		}
-		return err == nil
-	}
+	callboard.Main(callboard.Config{Brokers: os.Args[1:2]}, near)
+}
 
+func near(ctx context.Context, client *callboard.Client) error {
+	robot := os.Args[2]
+	// The robot also stops if this program ends.
+	if err := client.Velocity(ctx, robot, callboard.Velocity{Forward: 0.5}); err != nil {
+		return err
+	}
 	// The broker tests every scan; only the first one that matches comes here.
-	_, err = client.Subscribe(ctx, callboard.Subscription{
-		ID: "near", Condition: "laser.front < 0.8", Robots: []string{robot},
-		Trigger: "rising", Select: map[string]string{"front": "laser.front"},
+	match, err := client.WaitUntil(ctx, callboard.Wait{
+		Condition: "laser.front < 0.8", Robot: robot, Select: map[string]string{"front": "laser.front"},
 	})
 	if err != nil {
-		client.Close() // log.Fatal skips deferred calls
-		log.Fatal(err)
+		return err
 	}
-	// The robot also stops if this program ends.
-	if !command("velocity", 0.5, 0, 0) {
-		return
+	if err := client.Stop(ctx, robot); err != nil {
+		return err
 	}
-	for event := range client.Events() {
-		switch e := event.(type) {
-		case *callboard.Interrupted: // the library has logged why
-			return
-		case *callboard.Notification:
-			if command("stop") {
-				fmt.Printf("%s stopped, %.2f m ahead\n", e.Robot, e.Values("near")["front"])
-			}
-			return
-		}
-	}
-	if err := client.Err(); err != nil {
-		log.Fatal(err)
-	}
+	fmt.Printf("%s stopped, %.2f m ahead\n", robot, match.Values()["front"])
+	return nil
 }

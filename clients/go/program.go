@@ -1,0 +1,35 @@
+package callboard
+
+import (
+	"context"
+	"fmt"
+	"os"
+	ossignal "os/signal"
+)
+
+// interruptedStatus is the exit status that a shell reports after Ctrl-C.
+const interruptedStatus = 130
+
+// Main runs a whole program. It dials, calls program, and closes the client:
+//
+//	func main() { callboard.Main(callboard.Config{}, patrol) }
+//
+// Ctrl-C cancels ctx, and the process exits quietly with status 130 once program has returned. A second
+// Ctrl-C kills it. Any other error is printed, and the process exits with status 1.
+func Main(config Config, program func(ctx context.Context, c *Client) error) {
+	ctx, stop := ossignal.NotifyContext(context.Background(), os.Interrupt)
+	defer stop()
+	context.AfterFunc(ctx, stop)
+	c, err := Dial(ctx, config)
+	if err == nil {
+		err = program(ctx, c)
+		c.Close()
+	}
+	if ctx.Err() != nil {
+		os.Exit(interruptedStatus)
+	}
+	if err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(1)
+	}
+}
