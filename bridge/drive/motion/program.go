@@ -124,13 +124,16 @@ func (e *velocityEnd) interruption() string {
 		if ownerOf(e.by) == ownerOf(e.velocity.From) {
 			return ""
 		}
+		if e.reason == Requested {
+			return cmp.Or(e.by.Name, "another client") + " stopped the robot"
+		}
 		return "a command of " + cmp.Or(e.by.Name, "another client") + " replaced it"
 	case Timeout:
 		return "the robot's command_timeout has passed"
 	case Disconnect:
 		return "the program's connection was lost"
 	case Lapsed:
-		return "the robot's broker did not hear of the program for 3 s; the program was blocked or unreachable"
+		return "the robot's broker did not hear of the program for 3 s; the program or its broker was blocked or unreachable"
 	case Silence:
 		return "the simulator's readings stopped, so its duration ended by real time"
 	case Reconnect:

@@ -119,7 +119,7 @@ func TestProgramIsToldWhyItsVelocityHasEnded(t *testing.T) {
 		end    func(s *site)
 		reason string
 	}{
-		"stopped": {func(s *site) { start(s.Rig, callboard.Config{Client: "bo"}, s.other).send("r0", "stop") }, "a command of bo"},
+		"stopped": {func(s *site) { start(s.Rig, callboard.Config{Client: "bo"}, s.other).send("r0", "stop") }, "bo stopped the robot"},
 		"held":    {func(s *site) { start(s.Rig, callboard.Config{}, s.other).send("r0", "hold") }, "held"},
 		"stalled": {func(s *site) {
 			s.program.host.Cable.Stall()
