@@ -32,7 +32,8 @@ func TestReadings(t *testing.T) {
 		t.Fatal(err)
 	}
 	for file, want := range map[string]string{
-		"../go/readings.go": string(source), "../js/readings.d.ts": jsReadings(), "../python/callboard/readings.py": pythonReadings(),
+		"../go/readings.go": string(source), "../js/readings.d.ts": jsReadings(), "../js/readings.js": jsAccessors(),
+		"../python/callboard/readings.py": pythonReadings(),
 	} {
 		if *rewrite {
 			if err := os.WriteFile(file, []byte(want), 0o666); err != nil {
@@ -198,13 +199,41 @@ export interface Proximity {
   time: number;
   index: number;
 }
+
+/** The reading of a notification, by its kind. */
+export class Readings {
 `)
+	for _, k := range common {
+		fmt.Fprintf(&b, "  /** The reading, if it is a %s. */\n  get %s(): %[1]s | undefined;\n", typeName(k), k)
+	}
+	b.WriteString("}\n")
+	return b.String()
+}
+
+func jsAccessors() string {
+	var b strings.Builder
+	fmt.Fprintf(&b, "/** %s */\n", made)
+	b.WriteString(`
+/**
+ * @param {any} n a notification
+ * @param {string} mark a field that only this kind of reading has
+ * @param {string[]} interfaces
+ */
+const readingIf = (n, mark, ...interfaces) => (interfaces.includes(n.interface) && n.reading && mark in n.reading ? n.reading : undefined);
+
+/** The reading of a notification, by its kind. */
+export class Readings {
+`)
+	for _, k := range common {
+		fmt.Fprintf(&b, "  get %s() { return readingIf(this, %q, %s); }\n", k, mark(k), quoted(interfaces(k)))
+	}
+	b.WriteString("}\n")
 	return b.String()
 }
 
 func pythonReadings() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "\"\"\"Readings, as types for the dictionaries that Notification.reading has.\n\n%s\nNumbers that are not finite are None.\n\"\"\"\n\nfrom typing import TypedDict\n", made)
+	fmt.Fprintf(&b, "\"\"\"Readings, as types for the dictionaries that Notification.reading has.\n\n%s\nNumbers that are not finite are None.\n\"\"\"\n\nfrom typing import Any, TypedDict, cast\n", made)
 	b.WriteString(`
 
 class Pose(TypedDict):
@@ -249,6 +278,32 @@ class Proximity(TypedDict):
 		if k == view.KindLaser {
 			fmt.Fprintf(&b, "    bearings: list[float | None]  # %s\n", bearingsDoc)
 		}
+	}
+	return b.String() + pythonAccessors()
+}
+
+func pythonAccessors() string {
+	var b strings.Builder
+	b.WriteString(`
+
+class Readings:
+    """The reading of a notification, by its kind."""
+
+    __slots__ = ()
+    interface: str
+    reading: dict[str, Any] | None
+
+    def _reading_if(self, mark: str, *interfaces: str) -> object:
+        """mark is a field that only this kind of reading has."""
+        return self.reading if self.interface in interfaces and mark in (self.reading or ()) else None
+`)
+	for _, k := range common {
+		fmt.Fprintf(&b, `
+    @property
+    def %s(self) -> %s | None:
+        """The reading, if it is a %[2]s."""
+        return cast(%[2]s | None, self._reading_if(%[3]q, %[4]s))
+`, k, typeName(k), mark(k), quoted(interfaces(k)))
 	}
 	return b.String()
 }

@@ -415,3 +415,29 @@ export interface Proximity {
   time: number;
   index: number;
 }
+
+/** The reading of a notification, by its kind. */
+export class Readings {
+  /** The reading, if it is a Laser. */
+  get laser(): Laser | undefined;
+  /** The reading, if it is a Sonar. */
+  get sonar(): Sonar | undefined;
+  /** The reading, if it is a Position. */
+  get position(): Position | undefined;
+  /** The reading, if it is a Bumper. */
+  get bumper(): Bumper | undefined;
+  /** The reading, if it is a Fiducial. */
+  get fiducial(): Fiducial | undefined;
+  /** The reading, if it is a Power. */
+  get power(): Power | undefined;
+  /** The reading, if it is a GPS. */
+  get gps(): GPS | undefined;
+  /** The reading, if it is a IMU. */
+  get imu(): IMU | undefined;
+  /** The reading, if it is a Blobfinder. */
+  get blobfinder(): Blobfinder | undefined;
+  /** The reading, if it is a Gripper. */
+  get gripper(): Gripper | undefined;
+  /** The reading, if it is a Localize. */
+  get localize(): Localize | undefined;
+}

@@ -1,17 +1,16 @@
 """The Python client library for Callboard.
 
-Subscribe to conditions on robot sensor readings and receive each match once,
-in order::
+Drive robots, and wait for conditions on their sensor readings::
 
     import asyncio
     import callboard
 
     async def main():
-        async with callboard.Client("ws://127.0.0.1:8800/ws") as client:
-            await client.subscribe("near", "laser.min < 0.35", trigger="rising")
-            async for event in client:
-                if isinstance(event, callboard.Notification):
-                    print(event.robot, event.time, event.reading["min"])
+        async with callboard.Client() as client:
+            await client.velocity("r0", forward=0.3)
+            await client.wait_until("laser.front < 0.5", robot="r0", timeout=30)
+            await client.stop("r0")
+            print(await client.read("r0", "position.x"))
 
     asyncio.run(main())
 
@@ -45,9 +44,11 @@ from .events import (
 )
 from .hold import HoldResult
 from .lockstep import Step
+from .names import CommandName, Keep, Trigger
 from .readings import GPS, IMU, Blobfinder, Bumper, Custom, Fiducial, Gripper, Laser, Localize, Nearest, Pose, Position, Power, Proximity, Sonar
 from .roster import Broker, broker_url
 from .serve import Server, Task
+from .waits import Watch
 
 __all__ = [
     "Attached",
@@ -58,6 +59,7 @@ __all__ = [
     "Bumper",
     "CallboardError",
     "Client",
+    "CommandName",
     "Custom",
     "Detached",
     "Event",
@@ -71,6 +73,7 @@ __all__ = [
     "HoldResult",
     "IMU",
     "Interrupted",
+    "Keep",
     "Laser",
     "Localize",
     "Match",
@@ -90,6 +93,8 @@ __all__ = [
     "Step",
     "Subscribed",
     "Task",
+    "Trigger",
+    "Watch",
     "broker_url",
     "decode_bytes",
     "encode_bytes",

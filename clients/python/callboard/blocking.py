@@ -2,46 +2,53 @@
 
 It runs in a thread of its own::
 
-    from callboard import Notification
     from callboard.blocking import Client
 
-    with Client("ws://127.0.0.1:8800/ws") as client:
-        client.subscribe("near", "laser.min < 0.35", trigger="rising")
-        for event in client:
-            if isinstance(event, Notification):
-                print(event.robot, event.time, event.reading["min"])
+    with Client() as client:
+        client.velocity("r0", forward=0.3)
+        client.wait_until("laser.front < 0.5", robot="r0", timeout=30)
+        client.stop("r0")
+        print(client.read("r0", "position.x"))
 """
 
 import asyncio
 import builtins
+import contextlib
 import os
 import queue as queues
 import sys
 import threading
-from collections.abc import Iterator, Mapping
+from collections.abc import Generator, Iterator, Mapping
 from concurrent.futures import Future, wait
 from time import monotonic
-from typing import Any, Callable, Coroutine, Self, TypeVar, Unpack
+from typing import Any, Callable, Coroutine, Self, TypeVar, Unpack, overload
 
 from . import client as asynchronous
 from . import serve as asynchronous_serve
+from .calls import Calls
 from .commands import RESET_TTL
 from .errors import CallboardError, closed, forked, unavailable
-from .events import BlindCause, Event, State, Subscribed
+from .events import BlindCause, Event, Notification, State, Subscribed
 from .hold import HoldResult
-from .keywords import ClientOptions, CommandOptions, PublishOptions, StartPublishOptions, SubscribeOptions, UpdateOptions
+from .interrupt import silence_interrupt
+from .keywords import ClientOptions, CommandOptions, PublishOptions, StartPublishOptions, SubscribeOptions, UpdateOptions, VelocityOptions, WaitOptions
 from .lockstep import Step
+from .names import CommandName
 from .options import check_timeout, checked
 from .tasks import call_handler
+from .waits import Watch
 
 T = TypeVar("T")
 
 
-class Client:
+class Client(Calls):
     """callboard.Client, whose calls wait. It takes the same arguments, and is attached when it is made.
 
     timeout is how many seconds a call may wait for its answer, unless the call has its
     own. After that it raises CallboardError (unavailable). The default is no limit.
+    It does not apply to wait_until, watch and sleep, which count the robot's time.
+
+    Ctrl-C within ``with`` ends the program without a traceback, except under ``python -X dev``.
     """
 
     def __init__(self, *brokers: str, timeout: float | None = None, **config: Unpack[ClientOptions]) -> None:
@@ -54,7 +61,8 @@ class Client:
         self._thread.start()
         try:
             self._client = self._ask(self._make(brokers, config), timeout)
-        except BaseException:
+        except BaseException as error:
+            silence_interrupt(error)
             self._stop()
             raise
 
@@ -120,7 +128,6 @@ class Client:
             self._stop()
 
     def close(self) -> None:
-        """Ends it."""
         self.__exit__(GeneratorExit, None, None)
 
     def __iter__(self) -> Self:
@@ -155,7 +162,7 @@ class Client:
             # Unlike wait_for, a timer cannot fire before an event that is waiting has been taken.
             timer = None if timeout is None else self._loop.call_later(timeout, task.cancel)
             try:
-                taken.append(await self._client._next_event())
+                taken.append(await self._client._next_program_event())
             except asyncio.CancelledError:
                 pass
             finally:
@@ -170,7 +177,11 @@ class Client:
             raise
 
     def steps(self) -> Iterator[Step]:
-        """Drives the simulation of `callboard run`. See callboard.Client.steps. Leaving a live loop stops the robots."""
+        """Yields the steps of `callboard run`, of a replay or of live robots: ``for step in client.steps()``.
+
+        Each iteration sends the commands queued on the last step, and yields the next one's
+        notifications. Leaving a live loop stops the robots. callboard.Client.steps has the details.
+        """
 
         async def advance() -> Step | None:
             return await anext(self._client.steps(), None)
@@ -185,6 +196,7 @@ class Client:
 
     @property
     def id(self) -> str:
+        """The client id in use, "" if it is anonymous."""
         return self._client.id
 
     def state(self) -> State:
@@ -192,6 +204,39 @@ class Client:
 
     def blind(self, id: str) -> builtins.list[BlindCause]:
         return self._client.blind(id)
+
+    def velocity(self, robot: str, *, timeout: float | None = None, **options: Unpack[VelocityOptions]) -> Any:
+        return self._ask(self._client.velocity(robot, **options), timeout)
+
+    def stop(self, robot: str, *, timeout: float | None = None) -> None:
+        self._ask(self._client.stop(robot), timeout, outlasts_timeout=True)
+
+    @overload
+    def read(self, robot: str, expression: str, *, timeout: float | None = None) -> Any: ...
+    @overload
+    def read(self, robot: str, expression: Mapping[str, str], *, timeout: float | None = None) -> dict[str, Any]: ...
+    def read(self, robot: str, expression: str | Mapping[str, str], *, timeout: float | None = None) -> Any:
+        return self._ask(self._client.read(robot, expression), timeout)
+
+    def wait_until(self, condition: str, **options: Unpack[WaitOptions]) -> Notification:
+        return self._do(self._client.wait_until(condition, **options))
+
+    def watch(self, condition: str, **options: Unpack[WaitOptions]) -> Generator[Notification]:
+        return self._matches(self._client.watch(condition, **options))
+
+    def _matches(self, watch: Watch) -> Generator[Notification]:
+        async def advance() -> Notification | None:
+            return await anext(watch, None)
+
+        try:
+            while match := self._do(advance()):
+                yield match
+        finally:
+            with contextlib.suppress(RuntimeError):  # the client has closed
+                self._loop.call_soon_threadsafe(watch.close)
+
+    def sleep(self, seconds: float, *, robot: str | None = None, robots: builtins.list[str] | None = None) -> None:
+        self._do(self._client.sleep(seconds, robot=robot, robots=robots))
 
     def subscribe(self, id: str, condition: str, *, timeout: float | None = None, **options: Unpack[SubscribeOptions]) -> Subscribed:
         return self._ask(self._client.subscribe(id, condition, **options), timeout)
@@ -202,7 +247,7 @@ class Client:
     def unsubscribe(self, id: str, *, timeout: float | None = None) -> None:
         self._ask(self._client.unsubscribe(id), timeout)
 
-    def command(self, robot: str, name: str, *args: Any, timeout: float | None = None, **options: Unpack[CommandOptions]) -> Any:
+    def command(self, robot: str, name: CommandName, *args: Any, timeout: float | None = None, **options: Unpack[CommandOptions]) -> Any:
         if name == "reset" and timeout is None:
             timeout = self._reset_timeout(options.get("ttl"))
         return self._ask(self._client.command(robot, name, *args, **options), timeout, outlasts_timeout=name in ("stop", "hold"))
@@ -238,7 +283,6 @@ class Client:
         progress: Callable[[Any], Any] | None = None,
         timeout: float | None = None,
     ) -> Any:
-        """callboard.Client.request. accepted and progress are called in the caller's thread, and may call the client."""
         calls: queues.SimpleQueue[tuple[Callable[[Any], Any], Any] | None] = queues.SimpleQueue()
 
         def deferred(handler: Callable[[Any], Any] | None) -> Callable[[Any], None] | None:

@@ -7,18 +7,22 @@ import ssl as tls
 from collections.abc import AsyncIterator, Mapping
 from dataclasses import dataclass
 from time import monotonic
-from typing import Any, Callable, Self, cast
+from typing import Any, Callable, Self, cast, overload
 
+from .calls import Calls
 from .errors import CallboardError, closed, forked
-from .events import BlindCause, Event, State, Subscribed
-from .hold import HoldResult, require_confirmed, require_locked_out
+from .events import BlindCause, Event, Notification, State, Subscribed
+from .hold import HoldResult, has_pattern, require_confirmed, require_locked_out
+from .interrupt import silence_interrupt
 from .lockstep import Step, Steps
+from .names import CommandName, Keep, Trigger
 from .options import checked, checked_reading
 from .queue import Item, Queue
 from .roam import Roamer
 from .roster import Broker, broker_url
 from .serve import Handler, Server
 from .session import Session
+from .waits import Waits, Watch
 
 START_WAIT = 1.0  # s that a call waits for another task to start the client
 YIELD_INTERVAL = 0.05  # s for which a backlog of events may keep the event loop from running
@@ -42,7 +46,7 @@ class _Config:
     ack_delay: float
 
 
-class Client:
+class Client(Calls):
     """A client of Callboard. Its methods are for one event loop.
 
     brokers are addresses ("host:port", ws://…, wss://…), best first; those that
@@ -67,7 +71,8 @@ class Client:
     by queue_count and queue_bytes: beyond them the connection is dropped, and
     resumed when half is handled.
 
-    ``async with`` attaches at once, and fails if no broker takes the client.
+    ``async with`` attaches at once, and fails if no broker takes the client. Ctrl-C
+    within it ends the program without a traceback, except under ``python -X dev``.
     ``run`` waits patiently.
     """
 
@@ -102,6 +107,7 @@ class Client:
         self._queue = Queue(queue_count, queue_bytes)
         self._session = Session(config, self._queue)
         self._steps = Steps(self._session, self._queue, self._next_event, self._step_command)
+        self._waits = Waits(self._session.polls, self._session.lateness)
         self._roamer: Roamer | None = None
         self._item: Item | None = None  # in the program's hands
         self._over: asyncio.Event = asyncio.Event()
@@ -114,12 +120,14 @@ class Client:
         roamer.first = asyncio.get_running_loop().create_future()
         try:
             await roamer.first
-        except BaseException:
+        except BaseException as error:
+            silence_interrupt(error)
             await self.close()
             raise
         return self
 
     async def __aexit__(self, kind: type[BaseException] | None, error: BaseException | None, trace: Any) -> None:
+        silence_interrupt(error)
         if kind is None:
             self._handled()
         await self.close()
@@ -145,7 +153,6 @@ class Client:
             raise self._error
 
     async def close(self) -> None:
-        """Ends it: its velocities stop, what was handled is acknowledged, and the subscriptions of a random id end."""
         if self._roamer and not self._over.is_set() and self._pid == os.getpid():
             self._session.lease.end()
             await self._steps.leave()
@@ -169,7 +176,14 @@ class Client:
             self._handled()
             await asyncio.sleep(0)  # Ctrl-C cancels a task only when it is suspended
             self._yielded_at = monotonic()
-        return await self._next_event()
+        return await self._next_program_event()
+
+    async def _next_program_event(self) -> Event:
+        """Like _next_event, outside a steps loop."""
+        event = await self._next_event()
+        if self._item and self._item.arrived_at is not None:
+            self._session.lateness.note(self._item.arrived_at)
+        return event
 
     async def _step_command(self, command: dict[str, Any]) -> Any:
         self._open()
@@ -182,6 +196,8 @@ class Client:
             if self._error:
                 raise self._error
             raise StopAsyncIteration
+        if self._item.topic:
+            self._session.latest.taken(self._item)
         return cast(Event, self._item.event)  # only the lockstep loop gets Stepped
 
     def steps(self) -> AsyncIterator[Step]:
@@ -194,7 +210,8 @@ class Client:
 
         Against a live broker, the readings pace the loop and it survives a lost connection.
         A velocity ends 0.5 s after the loop last advanced. An error, closing the client
-        or reading its events stops the robots at once.
+        or reading its events stops the robots at once. On a replay, a step has the
+        notifications of one timestamp, none is skipped, and the last step is done.
         """
         self._refuse_fork()
         return self._steps
@@ -215,11 +232,9 @@ class Client:
         return self._roamer.roster.known() if self._roamer else []
 
     def state(self) -> State:
-        """Returns what a later program needs to go on from here."""
         return self._session.state()
 
     def blind(self, id: str) -> builtins.list[BlindCause]:
-        """Returns the robots for which a subscription lacks an input, as the broker last reported them."""
         s = self._session.subscriptions.get(id)
         return list(s.blind) if s else []
 
@@ -248,6 +263,77 @@ class Client:
             raise self._error or closed()
 
     @checked
+    async def velocity(self, robot: str, *, forward: float = 0, turn: float = 0, sideways: float = 0, duration: float | None = None, detach: bool | None = None) -> Any:
+        durations = [] if duration is None else [duration]
+        return await self._move_robots(robot, "velocity", float(forward), float(sideways), float(turn), *durations, detach=detach)
+
+    @checked
+    async def stop(self, robot: str) -> None:
+        await self._move_robots(robot, "stop")
+
+    async def _move_robots(self, robot: str, name: CommandName, *args: float, detach: bool | None = None) -> Any:
+        result = await self.command(robot, name, *args, detach=detach)
+        return require_confirmed(result) if has_pattern({"robot": robot, "name": name}) else result
+
+    @overload
+    async def read(self, robot: str, expression: str) -> Any: ...
+    @overload
+    async def read(self, robot: str, expression: Mapping[str, str]) -> dict[str, Any]: ...
+    @checked
+    async def read(self, robot: str, expression: str | Mapping[str, str]) -> Any:
+        self._open()
+        return await self._waits.read(robot, expression)
+
+    @checked
+    async def wait_until(
+        self,
+        condition: str,
+        *,
+        robot: str | None = None,
+        timeout: float | None = None,
+        allow_blind: bool | None = None,
+        robots: builtins.list[str] | None = None,
+        devices: builtins.list[str] | None = None,
+        trigger: Trigger | None = None,
+        min_interval: float | None = None,
+        for_: float | None = None,
+        select: dict[str, str] | None = None,
+        keep: Keep | None = None,
+        initial: bool | None = None,
+        messages: bool | None = None,
+    ) -> Notification:
+        self._open()
+        options = _fields(robots=robots, devices=devices, trigger=trigger, min_interval=min_interval, for_=for_, select=select, keep=keep, initial=initial, messages=messages)
+        return await self._waits.until(_fields(condition=condition, robot=robot, timeout=timeout, allow_blind=allow_blind) | options)
+
+    @checked
+    def watch(
+        self,
+        condition: str,
+        *,
+        robot: str | None = None,
+        timeout: float | None = None,
+        allow_blind: bool | None = None,
+        robots: builtins.list[str] | None = None,
+        devices: builtins.list[str] | None = None,
+        trigger: Trigger | None = None,
+        min_interval: float | None = None,
+        for_: float | None = None,
+        select: dict[str, str] | None = None,
+        keep: Keep | None = None,
+        initial: bool | None = None,
+        messages: bool | None = None,
+    ) -> Watch:
+        self._open()
+        options = _fields(robots=robots, devices=devices, trigger=trigger, min_interval=min_interval, for_=for_, select=select, keep=keep, initial=initial, messages=messages)
+        return self._waits.watch(_fields(condition=condition, robot=robot, timeout=timeout, allow_blind=allow_blind) | options)
+
+    @checked
+    async def sleep(self, seconds: float, *, robot: str | None = None, robots: builtins.list[str] | None = None) -> None:
+        self._open()
+        await self._waits.sleep(_fields(timeout=seconds, robot=robot, robots=robots))
+
+    @checked
     async def subscribe(
         self,
         id: str,
@@ -255,26 +341,14 @@ class Client:
         *,
         robots: builtins.list[str] | None = None,
         devices: builtins.list[str] | None = None,
-        trigger: str | None = None,
+        trigger: Trigger | None = None,
         min_interval: float | None = None,
         for_: float | None = None,
         select: dict[str, str] | None = None,
-        keep: str | None = None,
+        keep: Keep | None = None,
         initial: bool | None = None,
         messages: bool | None = None,
     ) -> Subscribed:
-        """Asks for notifications and returns when the subscription is in force, or raises the broker's error.
-
-        robots and devices are names or patterns, all by default. trigger is
-        "every" matching reading (the default), "rising" or "change". min_interval
-        and for_ are seconds of the readings' time. select maps names to
-        expressions, which are sent instead of the reading. keep is "all" (the
-        default), or "latest": of what waits only the newest per robot and device.
-        initial also tests the latest readings at once, as "change" always does.
-        messages sends the original Player messages instead of the reading.
-        The subscription goes on over lost connections. Repeating an identical call
-        changes nothing.
-        """
         self._open()
         fields = _fields(robots=robots, devices=devices, trigger=trigger, min_interval=min_interval, for_=for_, select=select, keep=keep, initial=initial, messages=messages)
         return await self._session.subscribe({"id": id, "condition": condition, **fields})
@@ -287,21 +361,19 @@ class Client:
         condition: str | None = None,
         robots: builtins.list[str] | None = None,
         devices: builtins.list[str] | None = None,
-        trigger: str | None = None,
+        trigger: Trigger | None = None,
         min_interval: float | None = None,
         for_: float | None = None,
         select: dict[str, str] | None = None,
-        keep: str | None = None,
+        keep: Keep | None = None,
         initial: bool | None = None,
         messages: bool | None = None,
     ) -> Subscribed:
-        """Changes a subscription. Nothing is missed, nothing comes twice; after an error all is as it was."""
         self._open()
         fields = _fields(condition=condition, robots=robots, devices=devices, trigger=trigger, min_interval=min_interval, for_=for_, select=select, keep=keep, initial=initial, messages=messages)
         return await self._session.change(id, "update", fields)
 
     async def unsubscribe(self, id: str) -> None:
-        """Ends a subscription. What is still on its way may come until then."""
         self._open()
         await self._session.change(id, "unsubscribe", {})
 
@@ -309,7 +381,7 @@ class Client:
     async def command(
         self,
         robot: str,
-        name: str,
+        name: CommandName,
         *args: Any,
         interface: str | None = None,
         index: int | None = None,
@@ -320,56 +392,24 @@ class Client:
         reason: str | None = None,
         label: str | None = None,
     ) -> Any:
-        """Sends a command to a robot, once attached, and returns its result.
-
-        It is never sent twice: a connection that is lost before the answer is an
-        error (lost). ttl is how many seconds it may wait for the robot. With a key,
-        a lasting name that is unique for this client, it is carried out once,
-        whatever becomes of connections and brokers meanwhile.
-
-        A velocity ends when the client closes, or its event loop is blocked for 3 s. With
-        detach it continues. Its duration, the fourth argument, counts the robot's time.
-        With untimed it counts real time, as a joystick needs.
-
-        A reason makes a hold a lock-out. A label marks a hold, and a release with a
-        label ends only the holds that have it.
-
-        A velocity that rules reduced returns {"limited_by": [names]}. A velocity or stop
-        for a pattern returns each robot's outcome in "robots", even if some have failed.
-        """
         self._open()
         fields = _fields(args=list(args) or None, interface=interface, index=index, ttl=ttl, key=key, detach=detach, untimed=untimed, reason=reason, label=label)
         return await self._session.request({"op": "command", "robot": robot, "name": name, **fields})
 
     @checked
     async def hold(self, robot: str, *, reason: str | None = None) -> HoldResult:
-        """Stops a robot, or all that match a pattern, until release. Raises unless every robot and broker has confirmed.
-
-        A reason makes it a lock-out: it refuses take, and a release must name the robot or
-        repeat the pattern. Raises unless the broker confirms the lock-out.
-        """
         if reason == "":
             raise CallboardError("bad_message", "a lock-out needs a reason")
         result = require_confirmed(await self.command(robot, "hold", reason=reason))
         return result if reason is None else require_locked_out(result)
 
     async def take(self, robot: str) -> HoldResult:
-        """Holds one robot, but lets the current connection drive it. It becomes a plain hold when that connection ends."""
         return require_confirmed(await self.command(robot, "take"))
 
     async def release(self, robot: str) -> HoldResult:
-        """Ends the holds of a robot, or of all that match a pattern. It starts no motion.
-
-        For a name, the result lists those holds in "released". For a pattern, each of its
-        "robots" does, and "ended" lists the standing holds that have ended.
-        """
         return require_confirmed(await self.command(robot, "release"))
 
     async def reset(self, robot: str) -> HoldResult:
-        """Returns a simulated robot, or all that match a pattern, to the start, and begins a new trial.
-
-        Raises unless every robot and broker has confirmed.
-        """
         return require_confirmed(await self.command(robot, "reset"))
 
     @checked_reading
@@ -384,18 +424,6 @@ class Client:
         world: str | None = None,
         confirm: bool = True,
     ) -> None:
-        """Sends a reading, and returns once the broker has tested it.
-
-        It is resent after a reconnect or move, and tested once. If the call is cancelled,
-        it may still be published. With confirm=False it is sent at most once: the call
-        waits only for a connection that is not congested, and a rejection arrives as a
-        Failure event.
-
-        interface is custom, laser, sonar, position or power. time defaults to that of the
-        robot's latest Player reading, else the broker's clock. NaN and inf are sent as
-        null. -inf is an error. world places a new robot; it defaults to the only world, if
-        there is just one.
-        """
         self._open()
         result = await self._session.publisher.start(_fields(robot=robot, reading=reading, interface=interface, index=index, time=time, world=world), confirm)
         await result
@@ -404,7 +432,6 @@ class Client:
     async def start_publish(
         self, robot: str, reading: Mapping[str, Any], *, interface: str = "custom", index: int | None = None, time: float | None = None, world: str | None = None
     ) -> asyncio.Future[None]:
-        """Like publish, but returns a future once the reading is queued. It waits while 256 readings or 4 MiB are unanswered."""
         self._open()
         return await self._session.publisher.start(_fields(robot=robot, reading=reading, interface=interface, index=index, time=time, world=world), True)
 
@@ -419,19 +446,6 @@ class Client:
         accepted: Callable[[int], Any] | None = None,
         progress: Callable[[Any], Any] | None = None,
     ) -> Any:
-        """Has a program that serves the queue do a task, and returns its answer.
-
-        It lasts over lost connections, roams and brokers that are killed. An error's
-        code says how the task has ended otherwise: failed (the server's own error),
-        expired, cancelled, unavailable, overloaded. If the call is cancelled, so is
-        the task.
-
-        ttl is how many seconds it may wait and take (10 if left out). key is its
-        lasting name, unique for this client: the same key again, also of a later
-        program with the same client id, is the same task. accepted is called when it
-        is stored, with how many are before it, progress with what the server tells of
-        how it comes on.
-        """
         self._open()
         return await self._session.tasks.ask({"op": "request", "queue": queue, "body": body, **_fields(key=key)}, ttl, accepted, progress)
 
@@ -450,18 +464,15 @@ class Client:
         return server
 
     async def list(self, what: str) -> Any:
-        """Returns what the broker knows of "robots", "brokers" or "subscriptions"."""
         items, _ = await self.list_partial(what)
         return items
 
     async def list_partial(self, what: str) -> tuple[Any, tuple[str, ...]]:
-        """Like list, and also returns the brokers whose part is missing because they did not answer in time."""
         self._open()
         items, unlisted = await self._session.request({"op": "list", "what": what})
         return items, unlisted
 
     async def move(self, url: str) -> None:
-        """Hands over to another broker, and returns when that has taken the client. Another move replaces it (overtaken)."""
         self._open()
         if not self._roamer:
             raise closed()

@@ -4,8 +4,9 @@ from typing import Any
 
 
 class CallboardError(Exception):
-    """An error with a code of the protocol, or taken_over, closed, lost, overtaken, bad_certificate, old_broker.
+    """An error with a code of the protocol, such as blind, interrupted, timeout or ended.
 
+    The library adds taken_over, closed, lost, overtaken, bad_certificate and old_broker.
     position says where in a condition: {"line": 1, "column": 7}, characters from 1.
     """
 

@@ -4,6 +4,7 @@ from dataclasses import dataclass, field
 from typing import Any, TypedDict, Union
 
 from .errors import CallboardError
+from .readings import Readings
 
 
 class State(TypedDict, total=False):
@@ -38,7 +39,7 @@ class Match:
 
 
 @dataclass(slots=True)
-class Notification:
+class Notification(Readings):
     """A reading that matched. seq is the last one of its source that was given + 1 + skipped."""
 
     source: str
@@ -53,9 +54,16 @@ class Notification:
     messages: str | None = None  # if a subscription asks for them: the reading's Player messages, in Base64
     trial: int = 0  # counts the resets of the robot's world
 
-    def values(self, id: str) -> dict[str, Any]:
-        """Returns what a subscription has selected."""
-        return next((m.values for m in self.subscriptions if m.id == id and m.values is not None), {})
+    @classmethod
+    def of(cls, m: dict[str, Any]) -> Notification:
+        """Makes one of a broker's message."""
+        matches = [Match(one["id"], one.get("state"), one.get("values"), bool(one.get("blind"))) for one in m.get("subscriptions") or []]
+        device = (m.get("robot") or "", m.get("interface") or "", m.get("index") or 0)
+        return cls(m["source"], int(m["seq"]), int(m.get("skipped") or 0), *device, m.get("time"), matches, m.get("reading"), m.get("messages"), int(m.get("trial") or 0))
+
+    def values(self, id: str | None = None) -> dict[str, Any]:
+        """Returns the values that a subscription has selected. The default is the first one that matched."""
+        return next((m.values or {} for m in self.subscriptions if id is None or m.id == id), {})
 
 
 PREVIOUS_SESSION = "~previous"  # the source of the Gap after a restart without resume

@@ -5,6 +5,7 @@ from ssl import SSLContext
 from typing import TypedDict
 
 from .events import State
+from .names import Keep, Trigger
 from .roster import Broker
 
 
@@ -29,17 +30,31 @@ class ClientOptions(TypedDict, total=False):
 class SubscribeOptions(TypedDict, total=False):
     robots: list[str] | None
     devices: list[str] | None
-    trigger: str | None
+    trigger: Trigger | None
     min_interval: float | None
     for_: float | None
     select: dict[str, str] | None
-    keep: str | None
+    keep: Keep | None
     initial: bool | None
     messages: bool | None
 
 
 class UpdateOptions(SubscribeOptions, total=False):
     condition: str | None
+
+
+class WaitOptions(SubscribeOptions, total=False):
+    robot: str | None
+    timeout: float | None
+    allow_blind: bool | None
+
+
+class VelocityOptions(TypedDict, total=False):
+    forward: float
+    turn: float
+    sideways: float
+    duration: float | None
+    detach: bool | None
 
 
 class CommandOptions(TypedDict, total=False):

@@ -1,6 +1,5 @@
 """The steps loop: in lockstep under `callboard run`, and otherwise live."""
 
-import time
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
 from typing import Any
@@ -12,6 +11,7 @@ from .events import PREVIOUS_SESSION, Attached, Detached, Failure, Fault, Gap, N
 from .hold import refused_by_hold
 from .live import Live
 from .messages import Message, check_size
+from .names import CommandName
 from .options import checked
 from .queue import Queue
 from .session import Session
@@ -22,8 +22,8 @@ class Step:
     """One step of a simulation, or of live robots."""
 
     number: int  # from 1
-    time: float  # simulated seconds; live: real seconds since the first loop began
-    done: bool  # this is the last step, so its commands are not sent; never live
+    time: float  # simulated or recorded seconds; live: real seconds since the first loop began
+    done: bool  # this is the last step, so its commands are not sent; never with live robots
     notifications: list[Notification]
     _batch: list[Message] = field(repr=False)
     # By robot, the rules that reduced a velocity queued in the previous step. Live: of the answers since then.
@@ -32,7 +32,7 @@ class Step:
     interrupted: dict[str, str] = field(default_factory=dict)  # by robot, why a motion ended early or did not start
 
     @checked
-    def command(self, robot: str, name: str, *args: Any, interface: str | None = None, index: int | None = None) -> None:
+    def command(self, robot: str, name: CommandName, *args: Any, interface: str | None = None, index: int | None = None) -> None:
         """Queues a command, which takes effect before the next step."""
         command: Message = {"robot": robot, "name": name, "args": list(args)}
         if interface is not None:
@@ -68,6 +68,7 @@ class Steps:
         if self._error:
             raise self._error
         if self._done:
+            await self.leave()
             raise StopAsyncIteration
         try:
             if not self._live and self._sent is None:
@@ -87,9 +88,10 @@ class Steps:
             await self._live.leave()
 
     async def _live_step(self, live: Live) -> Step:
-        notifications, skipped = await live.step(self._batch)
+        formed = await live.step(self._batch)
         limited_by, interrupted = live.drive.report()
-        return Step(self._number + 1, time.monotonic() - live.started, False, notifications, self._batch, limited_by, skipped, interrupted)
+        self._done = formed.done
+        return Step(self._number + 1, formed.time, formed.done, formed.notifications, self._batch, limited_by, formed.skipped, interrupted)
 
     def _send(self) -> None:
         self._connection = self._connection or self._session.connection

@@ -4,6 +4,7 @@ import asyncio
 from collections import deque
 from collections.abc import Callable
 from dataclasses import dataclass
+from itertools import islice
 
 from .belief import Revision
 from .events import Event, Stepped
@@ -14,7 +15,7 @@ RESERVE_COUNT = 1 << 16
 RESERVE_SIZE = 64 << 20
 
 
-@dataclass(slots=True)
+@dataclass(slots=True, eq=False)
 class Item:
     event: Event | Stepped
     size: int = 0
@@ -24,6 +25,8 @@ class Item:
     incarnation: int = 0  # of seq
     revision: Revision | None = None
     missed_state: bool = False  # a gap that stands for a dropped change of state
+    arrived_at: float | None = None  # time.monotonic(), of a notification that can be late
+    topic: object = None  # a newer notification of the same topic replaces it; None: nothing does
     # Only unread items have these.
     first: int = 0  # the first number that it accounts for
     group: tuple[str, ...] = ()  # see eviction.group_of
@@ -68,6 +71,18 @@ class Queue:
         """Replaces the waiting items."""
         self._items = deque(edit(list(self._items)))
         self._size = sum(item.size for item in self._items)
+
+    def next_of_source(self, item: Item) -> Item | None:
+        """Returns the item that follows one in its sequence, if both wait."""
+        try:
+            later = islice(self._items, self._items.index(item) + 1, None)
+        except ValueError:
+            return None
+        return next((other for other in later if other.sequence is item.sequence), None)
+
+    def remove(self, item: Item) -> None:
+        self._items.remove(item)
+        self._size -= item.size
 
     async def take(self) -> Item | None:
         """Waits for an item; None when the queue is closed and empty."""

@@ -4,7 +4,7 @@ Made of the views of conditions by go test ./clients/conformance -run TestReadin
 Numbers that are not finite are None.
 """
 
-from typing import TypedDict
+from typing import Any, TypedDict, cast
 
 
 class Pose(TypedDict):
@@ -262,3 +262,70 @@ class Localize(TypedDict, total=False):
     alphas: list[float | None]  # the weight of each hypothesis
     time: float | None  # s; the time of the reading
     index: int  # the index of the device
+
+
+class Readings:
+    """The reading of a notification, by its kind."""
+
+    __slots__ = ()
+    interface: str
+    reading: dict[str, Any] | None
+
+    def _reading_if(self, mark: str, *interfaces: str) -> object:
+        """mark is a field that only this kind of reading has."""
+        return self.reading if self.interface in interfaces and mark in (self.reading or ()) else None
+
+    @property
+    def laser(self) -> Laser | None:
+        """The reading, if it is a Laser."""
+        return cast(Laser | None, self._reading_if("angle_min", "laser", "ranger"))
+
+    @property
+    def sonar(self) -> Sonar | None:
+        """The reading, if it is a Sonar."""
+        return cast(Sonar | None, self._reading_if("nearest", "sonar", "ranger"))
+
+    @property
+    def position(self) -> Position | None:
+        """The reading, if it is a Position."""
+        return cast(Position | None, self._reading_if("x", "position2d", "position3d"))
+
+    @property
+    def bumper(self) -> Bumper | None:
+        """The reading, if it is a Bumper."""
+        return cast(Bumper | None, self._reading_if("pressed", "bumper"))
+
+    @property
+    def fiducial(self) -> Fiducial | None:
+        """The reading, if it is a Fiducial."""
+        return cast(Fiducial | None, self._reading_if("count", "fiducial"))
+
+    @property
+    def power(self) -> Power | None:
+        """The reading, if it is a Power."""
+        return cast(Power | None, self._reading_if("percent", "power"))
+
+    @property
+    def gps(self) -> GPS | None:
+        """The reading, if it is a GPS."""
+        return cast(GPS | None, self._reading_if("latitude", "gps"))
+
+    @property
+    def imu(self) -> IMU | None:
+        """The reading, if it is a IMU."""
+        return cast(IMU | None, self._reading_if("roll", "imu"))
+
+    @property
+    def blobfinder(self) -> Blobfinder | None:
+        """The reading, if it is a Blobfinder."""
+        return cast(Blobfinder | None, self._reading_if("count", "blobfinder"))
+
+    @property
+    def gripper(self) -> Gripper | None:
+        """The reading, if it is a Gripper."""
+        return cast(Gripper | None, self._reading_if("state", "gripper"))
+
+    @property
+    def localize(self) -> Localize | None:
+        """The reading, if it is a Localize."""
+        return cast(Localize | None, self._reading_if("count", "localize"))

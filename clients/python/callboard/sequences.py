@@ -24,11 +24,18 @@ class Sequence:
     handled_incarnation: int = 0
     released: int = 0  # the last number that may be acknowledged although it is unread
     unreleased: int = 0  # bytes of the unread items after it
+    overdue: int = 0  # the last replaceable notification that has waited too long
+    irreplaceable: int = 0  # the last number of any other kind
 
     @property
     def settled(self) -> int:
         """The last number that the broker need not keep."""
         return max(self.handled, self.released)
+
+    def release_overdue(self) -> None:
+        """Lets the broker send newer notifications, if it keeps no others."""
+        if self.irreplaceable <= self.settled < self.overdue:
+            self.released = self.overdue
 
 
 class Sequences:

@@ -3,6 +3,7 @@
 import asyncio
 import json
 import secrets
+import time
 from typing import Any, Callable
 
 from .acks import Acknowledger
@@ -10,13 +11,16 @@ from .belief import HANDLED, RECEIVED, Belief, apply, within_limits
 from .commands import Commands
 from .connection import Connection
 from .errors import CallboardError, unavailable
-from .events import PREVIOUS_SESSION, Attached, Blind, BlindCause, Event, Failure, Fault, Gap, Goal, Interrupted, Match, Notification, Resubscribed, Robot, State, Stepped, Subscribed
+from .events import PREVIOUS_SESSION, Attached, Blind, BlindCause, Event, Failure, Fault, Gap, Goal, Interrupted, Notification, Resubscribed, Robot, State, Stepped, Subscribed
 from .eviction import group_of
 from .identity import Identity
+from .lateness import Lateness
+from .latest import Latest
 from .lease import Lease
 from .logs import report
 from .messages import Message, check_size, malformed, read
 from .native import json_copy
+from .polls import Polls
 from .publish import Publisher
 from .queue import Item, Queue
 from .requests import REQUEST_PREFIX, Requests
@@ -42,6 +46,9 @@ class Session:
         self._config = config
         self._queue = queue
         self._unread = Unread(queue, config.ack_bytes)
+        self.latest = Latest(queue, self._unread, config.ack_delay, self._release_overdue)
+        self.lateness = Lateness()
+        self.polls = Polls(self.send)
         self._connection: Connection | None = None
         self._welcomed: Callable[[], None] = lambda: None
         self._robots = Robots(config.resume or State())
@@ -97,6 +104,10 @@ class Session:
         if (belief := self._belief_at(HANDLED)) is not None:
             state["belief"] = belief
         return state
+
+    def handled_numbers(self) -> dict[str, int]:
+        """Returns the last number that the program has handled, by source."""
+        return self._sequences.numbers()
 
     def _belief_at(self, stage: int) -> Message | None:
         return self._belief.fields(stage, self._sequences.cursors(stage), self._confirmed()) if self._belief else None
@@ -165,6 +176,7 @@ class Session:
         self.greeted = self.attached = False
         self._commands.detached()
         self._requests.detached()
+        self.polls.detached()
         self.publisher.detached()
         self.tasks.detached()
         self.servers.detached()
@@ -176,6 +188,7 @@ class Session:
     def end(self, error: CallboardError) -> None:
         """The client has ended: what waits is answered."""
         self._requests.end(error)
+        self.polls.end(error)
         self.publisher.end(error)
         self.tasks.end(error)
         self.servers.end(error)
@@ -341,6 +354,7 @@ class Session:
         self._identity.welcomed(m["session"], int(m["attachment"]))
         self.welcome, self.attached = m, True
         self._unread.window = int(m.get("window") or DEFAULT_WINDOW)
+        self.lateness.welcomed(self._unread.window)
         for s in list(self.subscriptions.values()):
             if s.ending and s.change and not s.change.sent:  # hello did not list it
                 self._forget(s)
@@ -348,6 +362,7 @@ class Session:
         self.tasks.attached()
         self._commands.set_clock(m.get("clock"))
         self.lease.renew()
+        self.polls.attached()
         self._commands.attached()
         self.publisher.attached(self._connection)
         if self.client:
@@ -421,19 +436,25 @@ class Session:
             self._sequences.of(source).incarnation = int(incarnation)
 
     def _notified(self, m: Message, size: int) -> None:
-        source, seq = m["source"], int(m["seq"])
-        s = self._sequences.of(source)
+        event = Notification.of(m)
+        s = self._sequences.of(event.source)
         given = s.given
-        fresh, skipped, fault = self._sequences.notify(source, seq, int(m.get("skipped") or 0))
-        matches = [Match(one["id"], one.get("state"), one.get("values"), bool(one.get("blind"))) for one in m.get("subscriptions") or []]
-        s.prompt = all((e := self.subscriptions.get(one.id)) is not None and e.spec.get("keep") == "latest" for one in matches)
-        event = Notification(
-            source, seq, skipped, m.get("robot") or "", m.get("interface") or "", m.get("index") or 0, m.get("time"), matches, m.get("reading"), m.get("messages")
-        )
-        event.trial = int(m.get("trial") or 0)
-        item = Item(event, 2 * size, source, s, seq)
-        if self._numbered(source, s, given, fresh, fault, item):
+        fresh, event.skipped, fault = self._sequences.notify(event.source, event.seq, event.skipped)
+        s.prompt = all((e := self.subscriptions.get(one.id)) is not None and e.spec.get("keep") == "latest" for one in event.subscriptions)
+        item = Item(event, 2 * size, event.source, s, event.seq)
+        if not s.prompt:
+            item.arrived_at = time.monotonic()
+        elif not self._queue.lockstep and (ids := group_of(event, self.subscriptions)):
+            item.topic = (s, event.robot, event.interface, event.index, ids)
+        if self._numbered(event.source, s, given, fresh, fault, item):
             self._believe(m, item)
+            if item.topic:
+                self.latest.queued(item)
+
+    def _release_overdue(self, item: Item) -> None:
+        assert item.sequence
+        item.sequence.overdue = max(item.sequence.overdue, item.seq)
+        self._ack_soon(item.source, item.sequence)
 
     def _gapped(self, m: Message, size: int) -> None:
         source, first = m["source"], int(m["from"])
@@ -463,6 +484,8 @@ class Session:
         except CallboardError:
             s.given = given
             raise
+        if fresh and not item.topic:
+            s.irreplaceable = item.seq
         self._ack_soon(source, s)
         return queued
 
@@ -490,6 +513,7 @@ class Session:
     def _ack_soon(self, source: str, s: Sequence) -> None:
         if self._queue.lockstep:  # a run keeps nothing to resend
             return
+        s.release_overdue()
         if self.attached and self.client:  # what was written to an anonymous client's socket counts as acknowledged
             self._acks.soon(source, s)
 
@@ -505,7 +529,7 @@ class Session:
         self._commands.answered(m)
         if m.get("key"):
             self.tasks.replied(m)
-        elif not self._requests.replied(m) and not self.publisher.replied(m):
+        elif not self._requests.replied(m) and not self.polls.replied(m) and not self.publisher.replied(m):
             s = self.subscriptions.get(m["id"])
             if s and s.ending:  # not_found is what was asked for, too
                 self._forget(s)
@@ -513,7 +537,7 @@ class Session:
     def _failed(self, m: Message, size: int) -> None:
         self._commands.answered(m)
         error = CallboardError.of(m)
-        if self._requests.failed(error) or self.publisher.failed(error) or self.tasks.failed(error) or self.servers.failed(error):
+        if self._requests.failed(error) or self.polls.failed(error) or self.publisher.failed(error) or self.tasks.failed(error) or self.servers.failed(error):
             return
         s = self.subscriptions.get(error.id or "")
         if error.id is None and error.code == "conflict" and m.get("attachment") is not None:

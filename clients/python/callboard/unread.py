@@ -40,6 +40,11 @@ class Unread:
         self._queue.force(item)
         return True
 
+    def forget(self, item: Item) -> None:
+        """Frees the room of an item that a newer one has replaced."""
+        if item.first:
+            self._kept.remove(item)
+
     def _fits(self, item: Item) -> bool:
         return self._queue.has_room(self._kept.count, self._kept.size + item.size)
 

@@ -12,7 +12,7 @@ with Client() as client:
     turns: dict[str, float] = {}  # a robot keeps its direction of turn until the path is clear
     for step in client.steps():
         for n in step.notifications:
-            scan = n.values("scan")
+            scan = n.values()
             if scan["front"] > 0.8:
                 turns.pop(n.robot, None)
                 step.velocity(n.robot, 0.5, 0, 0)

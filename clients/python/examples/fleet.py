@@ -30,7 +30,4 @@ async def main(broker: str, robots: str) -> None:
                     print(f"attached to {broker}", flush=True)
 
 
-try:
-    asyncio.run(main(*sys.argv[1:]))
-except KeyboardInterrupt:
-    pass
+asyncio.run(main(*sys.argv[1:]))

@@ -7,9 +7,10 @@ import math
 import os
 import sys
 import threading
+from collections.abc import Awaitable
 from dataclasses import fields
 from pathlib import Path
-from typing import Any
+from typing import Any, cast
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
 
@@ -51,6 +52,15 @@ def event_of(event: Any) -> dict[str, Any]:
     return out
 
 
+def shown_match(match: callboard.Notification) -> dict[str, Any]:
+    return {"robot": match.robot, "time": match.time, "values": match.values()}
+
+
+def keywords(options: dict[str, Any]) -> dict[str, Any]:
+    """Returns the protocol's options by their names in Python."""
+    return {"for_" if name == "for" else name: value for name, value in options.items()}
+
+
 def emit(v: dict[str, Any]) -> None:
     os.write(1, (json.dumps(v) + "\n").encode())
 
@@ -75,7 +85,7 @@ async def main() -> None:
     calls: set[asyncio.Task[None]] = set()
     servers: dict[str, callboard.Server] = {}  # by queue
     in_hand: dict[str, tuple[callboard.Task, asyncio.Future[Any]]] = {}  # by word
-    asked: dict[str, asyncio.Task[Any]] = {}  # by tag
+    asked: dict[str, asyncio.Future[Any]] = {}  # by tag
 
     may_listen = asyncio.Event()
     if given.get("listen", True):
@@ -118,20 +128,29 @@ async def main() -> None:
             if error.code != "closed":
                 emit({"event": "unserved", "queue": server.queue, "code": error.code})
 
-    async def request(tag: str, queue: str, body: Any = None, **options: Any) -> Any:
-        asked[tag] = asyncio.create_task(
-            client.request(
-                queue,
-                body,
-                **options,
-                accepted=lambda ahead: emit({"event": "accepted", "ahead": ahead}),
-                progress=lambda progress: emit({"event": "progress", "progress": progress}),
-            )
-        )
+    async def cancellable[T](tag: str, call: Awaitable[T]) -> T:
+        asked[tag] = asyncio.ensure_future(call)
         try:
-            return await asked[tag]
+            return cast(T, await asked[tag])
         except asyncio.CancelledError:
             raise callboard.CallboardError("aborted", "a test") from None
+
+    async def request(queue: str, body: Any = None, **options: Any) -> Any:
+        return await client.request(
+            queue,
+            body,
+            **options,
+            accepted=lambda ahead: emit({"event": "accepted", "ahead": ahead}),
+            progress=lambda progress: emit({"event": "progress", "progress": progress}),
+        )
+
+    async def watch(count: int, **options: Any) -> list[dict[str, Any]]:
+        matches = []
+        async for match in client.watch(**options):
+            matches.append(shown_match(match))
+            if len(matches) == count:
+                break
+        return matches
 
     async def stream(count: int, confirm: bool = True, **reading: Any) -> None:
         results = []
@@ -148,7 +167,19 @@ async def main() -> None:
         if name == "take":
             return await take(**a)
         if name == "request":
-            return await request(tag, **a)
+            return await cancellable(tag, request(**a))
+        if name == "read":
+            return await client.read(a["robot"], a.get("expression") or a["select"])
+        if name == "wait_until":
+            return shown_match(await cancellable(tag, client.wait_until(**keywords(a))))
+        if name == "watch":
+            return await cancellable(tag, watch(**keywords(a)))
+        if name == "sleep":
+            return await client.sleep(**a)
+        if name == "velocity":
+            return await client.velocity(**a)
+        if name == "stop_robot":
+            return await client.stop(**a)
         if name == "cancel":
             asked[a["tag"]].cancel()
             return None
@@ -164,8 +195,7 @@ async def main() -> None:
         if name == "progress":
             return in_hand[a["task"]][0].progress(a["progress"])
         if name == "subscribe":
-            a = {"for_" if k == "for" else k: v for k, v in a.items()}
-            return shown(await client.subscribe(**a))
+            return shown(await client.subscribe(**keywords(a)))
         if name == "update":
             return shown(await client.update(**a))
         if name == "unsubscribe":
@@ -175,11 +205,7 @@ async def main() -> None:
         if name == "lock_out":
             return await client.hold(a["robot"], reason=a["reason"])
         if name == "command":
-            asked[tag] = asyncio.ensure_future(client.command(a.pop("robot"), a.pop("name"), *a.pop("args", []), **a))
-            try:
-                return await asked[tag]
-            except asyncio.CancelledError:
-                raise callboard.CallboardError("aborted", "a test") from None
+            return await cancellable(tag, client.command(a.pop("robot"), a.pop("name"), *a.pop("args", []), **a))
         if name == "publish":
             if "ranges" in a:
                 a["reading"] = {"ranges": [float(text) for text in a.pop("ranges")]}

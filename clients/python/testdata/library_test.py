@@ -1,6 +1,7 @@
 """The blocking front, against a broker that is a few lines, and connections that are lost. Run by python_test.go."""
 
 import asyncio
+import contextlib
 import json
 import os
 import queue
@@ -34,6 +35,7 @@ class Broker:
         self.thread = threading.Thread(target=self.loop.run_forever, daemon=True)
         self.thread.start()
         self.acked = 0
+        self.requests: list[str] = []  # "wait", "end" and "command", in order
         self.url = asyncio.run_coroutine_threadsafe(self.begin(), self.loop).result()
 
     async def begin(self) -> str:
@@ -61,7 +63,16 @@ class Broker:
                     await say(op="error", id=m["id"], code="bad_condition", message="no", position={"line": 1, "column": 2})
                 case "list":
                     await say(op="reply", id=m["id"], ok=True, result=["x"])
+                case "wait" if m.get("end"):
+                    self.requests.append("end")
+                case "wait" if m.get("condition") == "malformed":
+                    await say(op="reply", id=m["id"], ok=True, result={"cursor": "c", "matches": [7]})
+                case "wait":
+                    self.requests.append("wait")
+                    match = {"source": "w", "seq": 1, "interface": "ranger", "reading": {"min": 1, "angle_min": 0}}
+                    await say(op="reply", id=m["id"], ok=True, result={"cursor": "c", "matches": [match] if "condition" in m else [], "done": "timeout" in m})
                 case "command":  # like a broker that ignores a hold's reason
+                    self.requests.append("command")
                     await say(op="reply", id=m["id"], ok=True)
                 case "ack" if "num" in m:  # an ack of a task has a key instead
                     self.acked = m["num"]
@@ -113,6 +124,43 @@ class Blocking(unittest.TestCase):
         with self.assertRaises(callboard.CallboardError) as gone:
             client.list("robots")
         self.assertEqual(gone.exception.code, "closed")
+
+    def test_leaving_a_watch_ends_it_before_the_next_call(self) -> None:
+        with Client(self.broker.url) as client:
+            for _ in client.watch("true"):
+                break
+            client.stop("r0")
+            with contextlib.suppress(ZeroDivisionError):
+                for _ in client.watch("true"):
+                    raise ZeroDivisionError
+            client.stop("r0")
+        self.assertEqual(self.broker.requests, ["wait", "end", "command"] * 2)
+
+    def test_leaving_an_async_watch_ends_it_before_the_next_call(self) -> None:
+        async def main() -> None:
+            async with callboard.Client(self.broker.url) as client:
+                async for _ in client.watch("true"):
+                    break
+                await client.stop("r0")
+                try:
+                    async for _ in client.watch("true"):
+                        raise ZeroDivisionError
+                except ZeroDivisionError:
+                    await client.stop("r0")
+
+        asyncio.run(main())
+        self.assertEqual(self.broker.requests, ["wait", "end", "command"] * 2)
+
+    def test_waits_ignore_the_default_timeout(self) -> None:
+        with Client(self.broker.url) as client, mock.patch.object(client, "_timeout", 0):
+            client.sleep(1, robot="r0")
+            self.assertEqual(len(list(client.watch("true", timeout=0))), 1)
+            match = client.wait_until("true", timeout=0)
+            self.assertEqual((match.laser, match.sonar, match.values()), (match.reading, None, {}))
+
+    def test_malformed_result(self) -> None:
+        with Client(self.broker.url) as client, self.assertRaisesRegex(callboard.CallboardError, "violated the protocol"):
+            client.wait_until("malformed")
 
     def test_lock_out(self) -> None:
         with Client(self.broker.url) as client:

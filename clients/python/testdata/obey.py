@@ -9,6 +9,8 @@ from callboard.blocking import Client
 def obey(client: Client) -> None:
     for step in client.steps():
         print("step", *(n.seq for n in step.notifications), "skipped", step.skipped, flush=True)
+        if step.done:
+            print("done", flush=True)
         for robot, rules in step.limited_by.items():
             print("limited", robot, rules[0], flush=True)
         for robot, why in step.interrupted.items():
@@ -20,6 +22,8 @@ def obey(client: Client) -> None:
                     return
                 case "hang":
                     sys.stdin.readline()
+                case "time":
+                    print("time", step.time, flush=True)
                 case str(name):
                     step.command(n.robot, name, *values.get("args", []))
 

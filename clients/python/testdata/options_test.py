@@ -5,6 +5,7 @@ import importlib
 import inspect
 import json
 import math
+import pydoc
 import sys
 import unittest
 from collections.abc import Callable
@@ -36,6 +37,10 @@ class Options(unittest.IsolatedAsyncioTestCase):
                 (lambda: c.subscribe("a", "true", minInterval=1), 'did you mean "min_interval"'),
                 (lambda: c.subscribe("a", "true", ["r0"]), "positional arguments"),
                 (lambda: c.update("a", **{"for": 1}), 'did you mean "for_"'),
+                (lambda: c.wait_until("true", timout=1), 'did you mean "timeout"'),
+                (lambda: c.watch("true", allowBlind=True), 'did you mean "allow_blind"'),
+                (lambda: c.velocity("r0", foward=1), 'did you mean "forward"'),
+                (lambda: c.velocity("r0", 0.3, 0.5), "positional argument"),
                 (lambda: c.publish("oven", {}, tiem=1), 'did you mean "time"'),
                 (lambda: c.start_publish("oven", {}, confirm=False), 'unknown option "confirm"'),
                 (lambda: c.request("docks", progres=print), 'did you mean "progress"'),
@@ -63,6 +68,10 @@ class Options(unittest.IsolatedAsyncioTestCase):
                 (lambda: c.subscribe("a", "true", robots="r0"), "robots is 'r0'; expected a list"),
                 (lambda: c.subscribe("a", "true", trigger="risng"), 'did you mean "rising"'),
                 (lambda: c.update("a", select={"x": 1}), "select.x is 1"),
+                (lambda: c.read("r0", ["position.x"]), "expression is .*; expected a string"),
+                (lambda: c.read("r0", {"x": 1}), "expression.x is 1"),
+                (lambda: c.sleep(-1), "seconds is -1"),
+                (lambda: c.velocity("r0", turn=math.nan), "turn is nan"),
                 (lambda: c.publish("oven", {}, time=math.nan), "time is nan"),
                 (lambda: c.publish("oven", {}, confirm="no"), "confirm is 'no'"),
                 (lambda: c.request("docks", ttl=math.nan), "ttl is nan"),
@@ -105,6 +114,13 @@ class Options(unittest.IsolatedAsyncioTestCase):
             for _, member in inspect.getmembers(client):
                 if inspect.isfunction(function := getattr(member, "fget", member)):
                     inspect.signature(function)
+
+    def test_every_call_has_help(self) -> None:
+        for client in Client, blocking.Client:
+            for name, member in inspect.getmembers(client):
+                if not name.startswith("_"):
+                    self.assertTrue(inspect.getdoc(member), f"{client.__module__}: {name}")
+        self.assertIn("min_interval", pydoc.render_doc(blocking.Client.subscribe))
 
 
 if __name__ == "__main__":

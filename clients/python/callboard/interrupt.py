@@ -1,0 +1,29 @@
+"""Lets Ctrl-C end a program without a traceback."""
+
+import asyncio
+import sys
+from collections.abc import Callable
+from types import TracebackType
+
+type Hook = Callable[[type[BaseException], BaseException, TracebackType | None], object]
+
+
+class _QuietHook:
+    """A sys.excepthook that prints nothing for KeyboardInterrupt."""
+
+    def __init__(self, previous: Hook) -> None:
+        self._previous = previous
+
+    def __call__(self, kind: type[BaseException], error: BaseException, trace: TracebackType | None) -> None:
+        if not isinstance(error, KeyboardInterrupt):
+            self._previous(kind, error, trace)
+
+
+def silence_interrupt(error: BaseException | None) -> None:
+    """Takes the error that has ended a client. asyncio.run delivers Ctrl-C as a cancellation.
+
+    The program can still catch KeyboardInterrupt, and otherwise dies of the signal. `python -X dev` keeps the traceback.
+    """
+    is_interrupt = isinstance(error, KeyboardInterrupt | asyncio.CancelledError)
+    if is_interrupt and not sys.flags.dev_mode and not isinstance(sys.excepthook, _QuietHook):
+        sys.excepthook = _QuietHook(sys.excepthook)
