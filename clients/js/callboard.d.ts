@@ -1,4 +1,7 @@
 /** The JavaScript client library of Callboard: see callboard.js for an example. */
+/// <reference lib="esnext.disposable" />
+
+import type { Readings } from "./readings.js";
 
 export type { Laser, Sonar, Position, Pose, Bumper, Fiducial, Power, GPS, IMU, Blobfinder, Gripper, Localize, Custom, Proximity, Nearest } from "./readings.js";
 
@@ -27,6 +30,33 @@ export interface Spec {
   messages?: boolean;
 }
 
+/** The options of waitUntil and watch. */
+export interface WaitOptions extends Omit<Spec, "id" | "condition"> {
+  /** One robot, instead of robots. */
+  robot?: string;
+  /** s of the robot's time. Default: no limit. */
+  timeout?: number;
+  /** Blind robots are only logged, even if the call names them or the program drives them. */
+  allow_blind?: boolean;
+  /** Ends the wait, which then throws the signal's reason. */
+  signal?: AbortSignal;
+}
+
+/** The options of velocity. A speed that is left out is 0. */
+export interface Velocity {
+  /** m/s. */
+  forward?: number;
+  /** rad/s, positive to the left. */
+  turn?: number;
+  /** m/s, positive to the left. Most robots cannot move sideways. */
+  sideways?: number;
+  /** s of the robot's time after which it stops. */
+  duration?: number;
+  /** It continues after the client has closed, or its event loop is blocked. */
+  detach?: boolean;
+  signal?: AbortSignal;
+}
+
 /** A reading to publish. */
 export interface Publication {
   robot: string;
@@ -53,7 +83,7 @@ export interface Match {
 }
 
 /** A reading that matched. seq is the last one of its source that was given + 1 + skipped. */
-export interface Notification {
+export interface Notification extends Readings {
   type: "notification";
   source: string;
   seq: number;
@@ -67,10 +97,12 @@ export interface Notification {
   /** Counts the resets of the robot's world; 0 until the first. */
   trial: number;
   subscriptions: Match[];
-  /** Unless all subscriptions select: the object that conditions see, a Laser, Sonar, Position, … */
+  /** Unless all subscriptions select: the object that conditions see. `laser`, `position` and so on have it with its type. */
   reading?: any;
   /** If a subscription asks for them: the reading's Player messages, in Base64. */
   messages?: string;
+  /** Returns the values that a subscription has selected. The default is the first one that matched. */
+  values(id?: string): Record<string, any>;
 }
 
 /** Notifications from to to could not be kept. Without to the source's sequence has ended, and next follows it. */
@@ -265,7 +297,7 @@ export interface Broker {
 }
 
 export interface Config {
-  /** Addresses ("host:port", ws://…, wss://…), best first. Those that a welcome names are known besides. Default in Node: $CALLBOARD_URL. */
+  /** Addresses ("host:port", ws://…, wss://…), best first. Those that a welcome names are known besides. Default in Node: $CALLBOARD_URL, or else ws://127.0.0.1:8800/ws. */
   brokers: string[];
   /** The lasting id of this program. Default: a random one, which ends with the program. */
   client?: string;
@@ -302,6 +334,10 @@ export interface Config {
   /** Bounds of what has come and is not handled; beyond them the connection is dropped, and resumed when half is handled. Default 65,536 and 64 Mi. */
   queueCount?: number;
   queueBytes?: number;
+  /** In Node, Ctrl-C closes the client and ends the program with status 130, without an error text. Its finally blocks get 1 s. Default no. */
+  exitOnInterrupt?: boolean;
+  /** The program delays its handlers on purpose, to slow the broker down. The library then neither replaces waiting "latest" notifications, nor logs late ones. Default no. */
+  selfPaced?: boolean;
   /** Default: globalThis.WebSocket. */
   WebSocket?: any;
 }
@@ -330,13 +366,20 @@ export class Subscription {
   readonly blind: BlindCause[];
   /** Changes what is given; nothing missed, nothing twice. A bad update changes nothing. */
   update(changes: Partial<Omit<Spec, "id">>): Promise<Subscription>;
+  /** Ends the subscription. Notifications that are in flight may arrive until it resolves. */
   unsubscribe(): Promise<null>;
 }
+
+/** The commands that a broker accepts. `callboard help send` lists their arguments. */
+export type CommandName =
+  | "velocity" | "extend" | "stop" | "hold" | "take" | "release" | "goto" | "goal" | "localize"
+  | "motor_power" | "power" | "motors" | "set_odometry" | "odometry" | "reset_odometry"
+  | "set_pose" | "pose" | "get_pose" | "reset" | "get_color" | "get_paused" | "get_speed" | "pause" | "step" | "speed" | "forget";
 
 /** A robot's command: one device, a name and its arguments. */
 export interface Command {
   robot: string;
-  name: string;
+  name: CommandName;
   /** Finite numbers, strings and booleans. The duration of a velocity is its fourth argument. */
   args?: unknown[];
   interface?: string;
@@ -362,9 +405,9 @@ export type StepCommand = Omit<Command, "ttl" | "key" | "detach" | "untimed" | "
 export interface Step {
   /** From 1. */
   readonly number: number;
-  /** Simulated seconds. Live: real seconds since the first loop began. */
+  /** Simulated or recorded seconds. Live: real seconds since the first loop began. */
   readonly time: number;
-  /** This is the last step, so its commands are not sent. Never live. */
+  /** This is the last step, so its commands are not sent. Never with live robots. */
   readonly done: boolean;
   readonly notifications: Notification[];
   /** By robot, the rules that reduced a velocity queued in the previous step. Live: of the answers since then. */
@@ -427,6 +470,7 @@ export interface Server {
 }
 
 export class Client {
+  /** Makes a client, which attaches at connect(). */
   constructor(config?: Partial<Config>);
   /** Makes a client and attaches it. That no broker takes it is an error at once. */
   static dial(config?: Partial<Config>): Promise<Client>;
@@ -435,15 +479,57 @@ export class Client {
   connect(): void;
   /** Ends it: its velocities stop, what was handled is acknowledged, and the subscriptions of a random id end. Until connect(), calls fail with closed. */
   close(): void;
+  /** Closes the client at the end of the block that declares it with `using`. */
+  [Symbol.dispose](): void;
 
+  /**
+   * Drives a robot. The velocity lasts until another replaces it, for its duration, or until
+   * the client closes or hangs for 3 s. If rules reduced it, it resolves to `{limited_by: [names]}`.
+   * For a pattern, it rejects unless every robot has confirmed.
+   */
+  velocity(robot: string, velocity: Velocity): Promise<any>;
+  /** Stops a robot, or all that match a pattern. It rejects unless every robot has confirmed. */
+  stop(robot: string, options?: { signal?: AbortSignal }): Promise<void>;
+  /** Resolves to the present value of an expression, such as "laser.front". It never gives an outdated value: it rejects with `blind`, and the cause. */
+  read(robot: string, expression: string, options?: { signal?: AbortSignal }): Promise<any>;
+  /** Resolves to the present values of several expressions, all from one step. It rejects with `blind` if one lacks an input. */
+  read<Name extends string>(robot: string, expressions: Record<Name, string>, options?: { signal?: AbortSignal }): Promise<Record<Name, any>>;
+  /**
+   * Resolves to the first match of a condition, at once if it already holds. It rejects with the code:
+   *
+   * - `blind`, if an input is missing for a robot that the call names or the program drives. Other blind robots are logged.
+   * - `interrupted`, if the program's velocity for one of its robots has ended early.
+   * - `lost`, if a match may be missing.
+   * - `timeout`, or `ended` at the end of `callboard run`.
+   */
+  waitUntil(condition: string, options?: WaitOptions): Promise<Notification>;
+  /**
+   * Yields the matches of a condition. Leaving the loop ends its subscription. It has the errors of
+   * waitUntil, but ends without one at its timeout, or at the end of `callboard run`. If the loop's
+   * body is slower than the matches, pass `keep: "latest"` to skip old ones.
+   */
+  watch(condition: string, options?: WaitOptions): AsyncGenerator<Notification, void, void>;
+  /**
+   * Waits for that many seconds of a robot's time. With several robots, by default all, the first to reach it ends the wait.
+   * It rejects with `interrupted` if the program's velocity for one of them ends early, and with `ended` at the end of `callboard run`.
+   */
+  sleep(seconds: number, options?: Pick<WaitOptions, "robot" | "robots" | "signal">): Promise<void>;
+
+  /** The state of the connection. */
   readonly status: Status;
+  /** The client ID in use; "" if it is anonymous. */
   readonly id: string;
+  /** The session's name at the brokers; "" until the first welcome. */
   readonly session: string;
+  /** The number of the session's latest connection. */
   readonly attachment: number;
   /** What the broker said last in welcome. */
   readonly welcome: { broker: string; heartbeat: number; window: number; brokers: { id: string; url: string }[]; term?: number; sides?: { url: string }[] } | null;
+  /** By ID. Those of waitUntil and watch are not among them. */
   readonly subscriptions: Map<string, Subscription>;
+  /** The brokers that the client may attach to. */
   readonly known: Broker[];
+  /** Returns the JSON that a later program passes as `resume`, to continue from here. */
   state(): State;
 
   /**
@@ -452,6 +538,7 @@ export class Client {
    * that have it are done with it, promises included. Until somebody listens they wait.
    */
   on<T extends Event["type"]>(type: T, handler: (event: Extract<Event, { type: T }>) => unknown): () => void;
+  /** Calls handler with each status of the connection, and returns a function that ends that. */
   on(type: "status", handler: (status: Status) => void): () => void;
 
   /** All events, to one reader. An event is handled when the next one is asked for. It ends with close(), and throws what ended the client otherwise. */
@@ -465,6 +552,7 @@ export class Client {
    *
    * Against a live broker, the readings pace the loop and it survives a lost connection. A
    * velocity ends 0.5 s after the loop last advanced, and leaving the loop stops the robots.
+   * On a replay, a step has the notifications of one timestamp, none is skipped, and the last step is done.
    */
   steps(): AsyncGenerator<Step, void, void>;
 
@@ -515,6 +603,7 @@ export class Client {
    * answer; what it throws is told as the reason why there is none.
    */
   serve(queue: string, handler: (task: Task) => unknown, options?: { atOnce?: number }): Server;
+  /** Resolves to the robots, brokers or subscriptions of the whole network. */
   list(what: "robots" | "brokers" | "subscriptions", options?: { signal?: AbortSignal }): Promise<any>;
   /** Like `list`. `unlisted` has the brokers whose part is missing because they did not answer in time. */
   listPartial(what: "robots" | "brokers" | "subscriptions", options?: { signal?: AbortSignal }): Promise<{ items: any; unlisted: string[] }>;

@@ -1,14 +1,14 @@
 /**
- * The JavaScript client library for Callboard, for browsers and Node. Subscribe
- * to conditions on robot sensor readings and receive each match once, in order.
+ * The JavaScript client library for Callboard, for browsers and Node. Drive
+ * robots, and wait for conditions on their sensor readings.
  *
  *     import { Client } from "./callboard.js";
  *
- *     const client = await Client.dial({ brokers: ["ws://127.0.0.1:8800/ws"] });
- *     await client.subscribe({ id: "near", condition: "laser.min < 0.35", trigger: "rising" });
- *     for await (const event of client.events()) {
- *       if (event.type === "notification") console.log(event.robot, event.time, event.reading.min);
- *     }
+ *     using client = await Client.dial({ brokers: ["ws://127.0.0.1:8800/ws"] });
+ *     await client.velocity("r0", { forward: 0.3 });
+ *     await client.waitUntil("laser.front < 0.5", { robot: "r0", timeout: 30 });
+ *     await client.stop("r0");
+ *     console.log(await client.read("r0", "position.x"));
  *
  * The library handles the handshake, acknowledgements and heartbeats. After a
  * lost connection it resumes the session, on another broker if necessary. See
@@ -17,21 +17,25 @@
 import { Delivery } from "./delivery.js";
 import { CallboardError } from "./errors.js";
 import { Emitter } from "./emitter.js";
-import { requireConfirmed, requireLockedOut } from "./hold.js";
+import { hasPattern, requireConfirmed, requireLockedOut } from "./hold.js";
+import { exitOnInterrupt } from "./interrupt.js";
 import { Lockstep } from "./lockstep.js";
-import { checkSurplus, checked, shapes } from "./options.js";
+import { checkArguments, checkSurplus, checked, shapes } from "./options.js";
 import { Queue } from "./queue.js";
 import { Roamer } from "./roam.js";
 import { Roster, brokerURL } from "./roster.js";
 import { Session } from "./session.js";
+import { Waits } from "./waits.js";
 
 export { CallboardError, brokerURL };
 export { decodeBytes, encodeBytes } from "./bytes.js";
 
+const localBroker = "ws://127.0.0.1:8800/ws";
+
 const defaults = {
   client: "", anonymous: false, token: "", resume: null, store: null, choose: null, sides: true, cbor: false, window: 0, linger: 0,
   connectTimeout: 10_000, backoff: [100, 5000], ackCount: 64, ackBytes: 256 << 10, ackDelay: 100,
-  queueCount: 1 << 16, queueBytes: 64 << 20,
+  queueCount: 1 << 16, queueBytes: 64 << 20, exitOnInterrupt: false, selfPaced: false,
 };
 
 export class Client extends Emitter {
@@ -41,14 +45,17 @@ export class Client extends Emitter {
   #queue;
   #lockstep;
   #delivery;
+  #waits;
+  #exitsOnInterrupt;
+  #ignoreInterrupt = null; // undoes exitOnInterrupt
   #status = { name: "closed" };
 
   constructor(config = {}, ...surplus) {
     super();
     const given = checked(shapes.config, config, surplus);
     const whole = { ...defaults, WebSocket: globalThis.WebSocket, ...given };
-    if (!whole.brokers?.length && globalThis.process?.env?.CALLBOARD_URL) whole.brokers = [globalThis.process.env.CALLBOARD_URL];
-    if (!whole.brokers?.length) throw new TypeError("callboard: no broker URL given, and CALLBOARD_URL is not set");
+    if (!whole.brokers?.length && globalThis.process?.versions?.node) whole.brokers = [globalThis.process.env.CALLBOARD_URL || localBroker];
+    if (!whole.brokers?.length) throw new TypeError("callboard: no broker URL given; a browser needs the option brokers");
     if (whole.anonymous && (whole.client || whole.store || whole.resume)) throw new TypeError("callboard: an anonymous client cannot have an id or a store");
     if (!whole.WebSocket) throw new TypeError("callboard: WebSocket is not available: use Node 26 or later, or config.WebSocket");
     whole.brokers = whole.brokers.map(brokerURL);
@@ -60,6 +67,8 @@ export class Client extends Emitter {
     this.#queue = new Queue({ ...limits, delivery: this.#delivery });
     this.#session.queue = this.#queue;
     this.#lockstep = new Lockstep(this.#session, this.#queue);
+    this.#waits = new Waits(this.#session);
+    this.#exitsOnInterrupt = whole.exitOnInterrupt;
     this.#roamer = new Roamer({ config: whole, session: this.#session, roster: this.#roster, queue: this.#queue, status: (s) => this.#told(s) });
   }
 
@@ -87,11 +96,16 @@ export class Client extends Emitter {
   state() { return this.#session.state(); }
 
   connect() {
+    if (this.#exitsOnInterrupt) this.#ignoreInterrupt ??= exitOnInterrupt(() => this.close());
     this.#session.reopen();
     this.#roamer.start();
   }
 
+  [Symbol.dispose]() { this.close(); }
+
   close() {
+    this.#ignoreInterrupt?.();
+    this.#ignoreInterrupt = null;
     this.#roamer.stop();
     this.#session.end(new CallboardError({ code: "closed", message: "the client is closed" }));
     this.#told({ name: "closed" });
@@ -130,11 +144,44 @@ export class Client extends Emitter {
 
   steps(...surplus) {
     checkSurplus(shapes.steps, surplus);
-    const reader = { waiting: null, next: null, ended: false, left: false };
+    const reader = { waiting: null, next: null, ended: false, left: false, isSteps: true };
     return this.#lockstep.steps(this.#events(reader), () => {
       reader.left = true;
       reader.waiting?.();
     });
+  }
+
+  async velocity(robot, options, ...surplus) {
+    const { forward = 0, sideways = 0, turn = 0, duration, detach, signal } = checked(shapes.drive, options, surplus);
+    const args = duration === undefined ? [forward, sideways, turn] : [forward, sideways, turn, duration];
+    return this.#moveRobots({ robot, name: "velocity", args, detach }, { signal });
+  }
+
+  async stop(robot, ...options) { await this.#moveRobots({ robot, name: "stop" }, ...options); }
+
+  async #moveRobots(command, ...options) {
+    const result = await this.command(command, ...options);
+    return hasPattern(command) ? requireConfirmed(result) : result;
+  }
+
+  async read(robot, expression, options = {}, ...surplus) {
+    checkArguments(shapes.read, { robot, expression });
+    return this.#waits.read(robot, expression, checked(shapes.read, options, surplus).signal);
+  }
+
+  async waitUntil(condition, options = {}, ...surplus) {
+    checkArguments(shapes.waitUntil, { condition });
+    return this.#waits.until({ condition, ...checked(shapes.waitUntil, options, surplus) });
+  }
+
+  watch(condition, options = {}, ...surplus) {
+    checkArguments(shapes.watch, { condition });
+    return this.#waits.watch({ condition, ...checked(shapes.watch, options, surplus) });
+  }
+
+  async sleep(seconds, options = {}, ...surplus) {
+    checkArguments(shapes.sleep, { seconds });
+    return this.#waits.sleep({ timeout: seconds, ...checked(shapes.sleep, options, surplus) });
   }
 
   async subscribe(spec, handlers = {}, ...surplus) {

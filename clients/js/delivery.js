@@ -6,6 +6,7 @@ import { Unread } from "./unread.js";
  * @typedef {object} Reader a loop over the events
  * @property {{event: any, done: (finished: boolean) => void} | null} next
  * @property {(() => void) | null} waiting wakes the loop
+ * @property {boolean} [isSteps] it is a steps loop, which has its own rules for old notifications
  */
 
 /** Gives each event to its listeners, and keeps those that have none. */
@@ -49,6 +50,19 @@ export class Delivery {
     return item;
   }
 
+  /** @param {(item: Item) => boolean} wanted */
+  findKept(wanted) { return this.#unread.find(wanted); }
+
+  /**
+   * @param {Item} item has been replaced
+   * @returns {boolean} whether it was kept here
+   */
+  withdrawKept(item) {
+    if (!item.waits || !this.#unread.take((kept) => kept === item)) return false;
+    item.sequence?.merge();
+    return true;
+  }
+
   /**
    * @param {Item} item
    * @returns {Promise<unknown> | null} a promise, if the listeners are not done with it
@@ -58,6 +72,8 @@ export class Delivery {
     if (this.#inHand && item.sequence && this.#isListening()) this.#finishInHand();
     if (isTaken && !item.sequence && !this.#takesAll()) this.#discardPredecessors(item);
     const { reader } = this;
+    if (isTaken) this.#session.latest.taken(item);
+    if (isTaken && item.arrivedAt !== undefined && !reader?.isSteps) this.#session.lateness.note(item.arrivedAt);
     const later = this.#callHandlers(item, isTaken);
     if (!reader) return this.#settle(item, later, isTaken ? "taken" : "unread");
     return new Promise((resolve) => {
@@ -148,6 +164,7 @@ export class Delivery {
   /** @param {Item} item */
   #keep(item) {
     const kept = this.#unread.add(item, this.#session.keepsBacklog);
+    if (kept !== item) this.#session.latest.taken(item);
     if (!kept) {
       this.#discardPredecessors(item);
       return this.#session.handled(item);

@@ -1,19 +1,23 @@
 import { Drive, now } from "./drive.js";
 import { CallboardError } from "./errors.js";
 import { previousSession } from "./messages.js";
+import { Replay } from "./replay.js";
 import { notListening } from "./unread.js";
 
 /** @typedef {import("./callboard.js").Notification} Notification */
 
 const idle = 0.15; // s after which a step is due, even without notifications
 const quiet = 0.01; // s without a notification that complete a step
+const longestRush = 0.05; // s for which a replay's backlog may keep the event loop from running
 
 /** The steps loop against a live broker: forms steps from the readings as they arrive. */
 export class Live {
   #session;
   #drive;
+  #replay;
   #started = now();
-  /** @type {Map<string | number, Notification>} */
+  #pausedAt = now();
+  /** @type {Map<string | symbol, Notification>} */
   #pending = new Map();
   #skipped = 0;
   #arrivals = 0;
@@ -32,6 +36,8 @@ export class Live {
   constructor(session, first) {
     this.#session = session;
     this.#drive = new Drive((command) => session.request({ op: "command", ...command }), (command) => session.mayOverlap(command), () => session.isBacklogged);
+    this.#replay = new Replay(session, () => this.#mergeHeld());
+    this.#replay.ask();
     for (const n of first) this.#add(n);
   }
 
@@ -46,13 +52,40 @@ export class Live {
     this.#session.lease.isInLoop = true;
     this.#reader ??= this.#read(events);
     this.#drive.turn(batch, this.#silent());
-    for (const due = now() + idle; ;) {
+    await this.#awaitStep();
+    return this.#takeStep();
+  }
+
+  async #awaitStep() {
+    const replay = this.#replay;
+    if (replay.isReplayed && now() - this.#pausedAt > longestRush) await this.#pause(0);
+    let due = now() + idle;
+    while (!(replay.isReplayed && (replay.hasLaterTimestamp || replay.hasAll))) {
       const before = this.#arrivals;
-      await new Promise((resolve) => { setTimeout(resolve, 1000 * quiet); });
+      await this.#pause(quiet);
       this.#check();
-      if ((this.#pending.size > 0 && this.#arrivals === before) || now() >= due) break;
+      const isQuiet = this.#arrivals === before;
+      if (replay.isReplayed && !isQuiet) due = now() + idle;
+      if (now() >= due || (isQuiet && this.#hasLiveStep())) return replay.ask();
     }
-    const step = { time: now() - this.#started, done: false, notifications: [...this.#pending.values()], skipped: this.#skipped, ...this.#drive.report() };
+  }
+
+  /** @param {number} seconds */
+  async #pause(seconds) {
+    await new Promise((resolve) => { setTimeout(resolve, 1000 * seconds); });
+    this.#pausedAt = now();
+  }
+
+  #hasLiveStep() {
+    if (this.#replay.state === "none") return !this.#replay.isEmpty && !this.#replay.mayBeBacklog;
+    return this.#pending.size > 0;
+  }
+
+  #takeStep() {
+    const replay = this.#replay;
+    const notifications = [...this.#pending.values(), ...replay.take()];
+    const time = replay.isReplayed ? replay.time : now() - this.#started;
+    const step = { time, done: replay.isEmpty && replay.hasAll, notifications, skipped: this.#skipped, ...this.#drive.report() };
     this.#pending.clear();
     this.#skipped = 0;
     return step;
@@ -65,9 +98,10 @@ export class Live {
   async leave(endEvents) {
     const error = this.#error;
     endEvents();
+    this.#wasLeft = true;
+    this.#replay.wakeReader();
     await this.#reader;
     this.#reader = null;
-    this.#wasLeft = true;
     this.#error = error; // the end of the stream is none
     await this.#drive.halt();
     this.#session.lease.isInLoop = false;
@@ -78,7 +112,7 @@ export class Live {
     this.#wasLeft = false;
     this.#stale = this.#session.received;
     for (const key of this.#pending.keys()) {
-      const isTransition = typeof key === "number";
+      const isTransition = typeof key === "symbol";
       if (isTransition) continue;
       this.#pending.delete(key);
       this.#skipped++;
@@ -110,6 +144,7 @@ export class Live {
         switch (event.type) {
           case "notification":
             this.#add(event);
+            while (this.#replay.isFull && !this.#wasLeft) await this.#replay.taken();
             break;
           case "robot":
             this.#skipped += event.lost ?? 0;
@@ -134,7 +169,7 @@ export class Live {
    * @returns {boolean} false if the gap has another cause, or may hide a transition
    */
   #skipUnread({ source, from, to, why }) {
-    if (why !== notListening || [...this.#session.subscriptions.keys()].some((id) => this.#reportsTransitions(id))) return false;
+    if (why !== notListening || this.#replay.isReplayed || [...this.#session.subscriptions.keys()].some((id) => this.#reportsTransitions(id))) return false;
     this.#skipped += to - from + 1;
     for (const [key, n] of this.#pending) {
       if (n.source !== source) continue;
@@ -144,21 +179,32 @@ export class Live {
     return true;
   }
 
+  /** @param {Notification} n */
+  #add(n) {
+    this.#arrivals++;
+    this.#skipped += n.skipped ?? 0;
+    if (this.#replay.state === "live") this.#merge(n);
+    else this.#replay.add(n);
+  }
+
+  #mergeHeld() {
+    for (const n of this.#replay.take()) this.#merge(n);
+  }
+
   /**
    * Replaces the device's older notification, unless either reports a transition.
    * @param {Notification} n
    */
-  #add(n) {
-    this.#arrivals++;
+  #merge(n) {
     const ids = (n.subscriptions ?? []).map((match) => match.id);
     const transition = ids.some((id) => this.#reportsTransitions(id));
     const isStale = n.seq <= (this.#stale?.[n.source]?.seq ?? 0);
     if (isStale && !transition) {
-      this.#skipped += (n.skipped ?? 0) + 1;
+      this.#skipped++;
       return;
     }
-    const key = transition ? this.#arrivals : JSON.stringify([n.robot, n.interface, n.index, ids]);
-    this.#skipped += (n.skipped ?? 0) + Number(this.#pending.delete(key));
+    const key = transition ? Symbol() : JSON.stringify([n.robot, n.interface, n.index, ids]);
+    this.#skipped += Number(this.#pending.delete(key));
     this.#pending.set(key, n);
   }
 }

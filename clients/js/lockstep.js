@@ -63,6 +63,7 @@ export class Lockstep {
    */
   #step(fields) {
     this.#number = fields.number;
+    this.#done = fields.done;
     return {
       ...fields,
       command: (command, ...surplus) => { this.#batch.push(checked(shapes.stepCommand, command, surplus)); },
@@ -103,9 +104,8 @@ export class Lockstep {
           for (const error of event.errors ?? []) {
             if (!refusedByHold(error) || !sent[error.index]) throw refused(error, sent);
           }
-          this.#done = Boolean(event.done);
           return this.#step({
-            number: event.step, time: event.time, done: this.#done, notifications, skipped: 0,
+            number: event.step, time: event.time, done: Boolean(event.done), notifications, skipped: 0,
             interrupted: new Map((event.errors ?? []).map((/** @type {any} */ error) => [sent[error.index]?.robot, error.message])),
             limitedBy: new Map((event.limited ?? []).map((/** @type {any} */ l) => [l.robot, l.limited_by])),
           });

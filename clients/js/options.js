@@ -71,13 +71,17 @@ const whole = rule("a whole number, 0 or more", (v) => Number.isSafeInteger(v) &
 const index = rule("a whole number from 0 to 65535", (v) => Number.isInteger(v) && v >= 0 && v < 1 << 16);
 const argument = rule("a finite number, a string, true or false", (v) => Number.isFinite(v) || typeof v === "string" || typeof v === "boolean");
 
+/** @type {Rule} */
+const select = (v, name) => plain(v, name) || (Object.entries(v).map(([key, one]) => string(one, `${name}.${key}`)).find(Boolean) ?? "");
+
 /** @type {Record<string, Rule>} */
-const subscription = {
-  id: orNull(string), condition: string, robots: arrayOf(string), devices: arrayOf(string),
+const matching = {
+  robots: arrayOf(string), devices: arrayOf(string),
   trigger: choice("every", "rising", "change"), min_interval: seconds, for: seconds, keep: choice("all", "latest"),
-  select: (v, name) => plain(v, name) || (Object.entries(v).map(([key, one]) => string(one, `${name}.${key}`)).find(Boolean) ?? ""),
-  initial: boolean, messages: boolean,
+  select, initial: boolean, messages: boolean,
 };
+const subscription = { id: orNull(string), condition: string, ...matching };
+const wait = { robot: string, timeout: seconds, allow_blind: boolean, ...matching, signal };
 
 const stepCommand = { robot: string, name: string, args: arrayOf(argument), interface: string, index };
 
@@ -89,11 +93,16 @@ export const shapes = {
       brokers: arrayOf(rule("a string or a URL", (v) => typeof v === "string" || v instanceof URL)),
       client: orNull(string), anonymous: boolean, token: orNull((v, name) => (typeof v === "function" ? "" : string(v, name))), resume: orNull(object), choose: callback,
       store: orNull(rule("an object with the methods load and save", (v) => typeof v.load === "function" && typeof v.save === "function")),
-      sides: boolean, cbor: boolean, window: whole, linger: whole, connectTimeout: amount,
+      exitOnInterrupt: boolean, selfPaced: boolean, sides: boolean, cbor: boolean, window: whole, linger: whole, connectTimeout: amount,
       backoff: (v, name) => arrayOf(amount)(v, name) || (v.length === 2 ? "" : `${name} has length ${v.length}; expected [least, most]`),
       ackCount: amount, ackBytes: amount, ackDelay: amount, queueCount: amount, queueBytes: amount, WebSocket: callback,
     },
   },
+  drive: { call: "velocity", rules: { forward: finite, turn: finite, sideways: finite, duration: seconds, detach: boolean, signal } },
+  read: { call: "read", rules: { signal } },
+  waitUntil: { call: "waitUntil", rules: wait },
+  watch: { call: "watch", rules: wait },
+  sleep: { call: "sleep", rules: { robot: string, robots: arrayOf(string), signal } },
   subscribe: { call: "subscribe", rules: subscription, required: ["condition"] },
   handlers: { call: "subscribe handlers", rules: { notify: callback, changed: callback, error: callback }, instances: true },
   update: { call: "update", rules: subscription },
@@ -120,6 +129,21 @@ export const shapes = {
     },
   },
 };
+
+/** @type {Record<string, Rule>} the parameters that precede a call's options */
+const parameters = { robot: string, condition: string, seconds, expression: (v, name) => (isObject(v) ? select(v, name) : string(v, name)) };
+
+/**
+ * Throws unless a call's leading arguments are right.
+ * @param {Shape} shape
+ * @param {Record<string, unknown>} values by the names of their parameters
+ */
+export function checkArguments(shape, values) {
+  for (const [name, value] of Object.entries(values)) {
+    const wrong = parameters[name](value, name);
+    if (wrong) throw mistake(shape, wrong);
+  }
+}
 
 /** @param {Shape} shape @param {string} key @returns {string} */
 function unknown({ call, rules }, key) {

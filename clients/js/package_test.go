@@ -93,7 +93,7 @@ func checkInstall(t *testing.T, tsc, source, library string) {
 	if program == nil || !strings.Contains(readText(t, "../../docs/4-programs/javascript.md"), program[0]) {
 		t.Fatal("the README lacks the manual's program")
 	}
-	if err := os.WriteFile(filepath.Join(project, "watch.mts"), []byte(program[1]), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(project, "wall.mts"), []byte(program[1]), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	types := filepath.Join(systemtest.NodePackages(t), "node_modules", "@types")

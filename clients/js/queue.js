@@ -46,6 +46,21 @@ export class Queue {
     this.#pump();
   }
 
+  /**
+   * Removes a waiting notification, if the next one of its source waits too. A gap could not account for it.
+   * @param {import("./unread.js").Item} item
+   * @returns {import("./unread.js").Item | undefined} that next one
+   */
+  withdraw(item) {
+    const follows = (other) => other.sequence === item.sequence && other.seq > item.seq;
+    const heir = this.#delivery.findKept(follows) ?? this.#items.find(follows);
+    if (heir?.event.type !== "notification") return undefined;
+    if (this.#delivery.withdrawKept(item)) return heir;
+    if (!this.#items.extract((other) => other === item)) return undefined;
+    this.#bytes -= item.size;
+    return heir;
+  }
+
   /** Resolves when at most half of the room is taken. */
   async half() {
     while (this.length * 2 > this.#maxCount || this.#bytes * 2 > this.#maxBytes) {

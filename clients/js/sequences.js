@@ -123,6 +123,8 @@ export class Sequence {
   prompt = false;
   incarnation = { received: 0, handled: 0 };
   released = 0; // the last number that may be acknowledged although it is not handled
+  overdue = 0; // the last replaceable notification that has waited too long
+  irreplaceable = 0; // the last number of any other kind
   #unreleased = 0; // bytes of the items after it
   #newest = { seq: 0, incarnation: 0 }; // of the items that have left the queue
   #waiting = 0; // how many of those wait for the program
@@ -148,7 +150,7 @@ export class Sequence {
     kept.waits = true;
   }
 
-  /** Counts two waiting items as one, because they have become one gap. */
+  /** Counts two waiting items as one, because they have become one gap, or one has replaced the other. */
   merge() { this.#waiting--; }
 
   /** Counts an item that the listeners are done with. Those that wait come in order. */
@@ -168,6 +170,11 @@ export class Sequence {
     if (count > 0 && brokerWaits) this.released = this.#newest.seq;
     if (this.#thrown.length > 0) this.#passExceptions();
     if (this.#newest.seq <= this.settled) this.#unreleased = 0;
+  }
+
+  /** Lets the broker send newer notifications, if it keeps no others. */
+  releaseOverdue() {
+    if (this.irreplaceable <= this.settled && this.settled < this.overdue) this.released = this.overdue;
   }
 
   #pass({ seq, incarnation, size }) {

@@ -2,8 +2,12 @@ import { Acknowledger } from "./acks.js";
 import { Belief, apply, retract, withinLimits } from "./belief.js";
 import { Commands } from "./commands.js";
 import { CallboardError, unavailable } from "./errors.js";
+import { Lateness } from "./lateness.js";
+import { Latest } from "./latest.js";
 import { Lease } from "./lease.js";
-import { checkSize, isBelief, isState, previousSession, read } from "./messages.js";
+import { checkSize, isBelief, isState, previousSession, read, violation } from "./messages.js";
+import { notificationOf } from "./notification.js";
+import { Polls } from "./polls.js";
 import { Publisher } from "./publish.js";
 import { Requests, requestPrefix } from "./requests.js";
 import { Robots } from "./robots.js";
@@ -12,6 +16,7 @@ import { Servers } from "./serve.js";
 import { Terms } from "./sides.js";
 import { Subscription } from "./subscription.js";
 import { Tasks } from "./tasks.js";
+import { groupOf } from "./unread.js";
 
 const maxFirst = 64 << 10; // bytes that a hello may have of a client whose token is not known yet
 const maxUnanswered = 16; // hellos without a number that are remembered
@@ -34,6 +39,11 @@ export class Session {
   terms = new Terms();
   publisher = new Publisher(randomId());
   lease = new Lease((m) => this.send(m), (m) => this.#commands.date(m));
+  polls = new Polls((m) => this.send(m));
+  /** @type {Lateness} */
+  lateness;
+  /** @type {Latest} */
+  latest;
   tasks;
   servers;
   #config;
@@ -59,6 +69,8 @@ export class Session {
 
   constructor(config) {
     this.#config = config;
+    this.lateness = new Lateness(!config.selfPaced);
+    this.latest = new Latest(config.ackDelay, (item) => this.#queue.withdraw(item), (item) => this.#releaseOverdue(item));
     this.tasks = new Tasks((m) => this.send(m), !config.anonymous, this.#commands);
     this.servers = new Servers((m) => this.send(m), !config.anonymous, config.cbor);
     this.#acks = new Acknowledger({ config, sequences: this.#sequences, send: (acks) => this.#acknowledge(acks) });
@@ -92,6 +104,8 @@ export class Session {
   set queue(queue) { this.#queue = queue; } // that events go into
   get connection() { return this.#connection; }
   get identity() { return this.#identity; }
+  /** @returns {Record<string, number>} by source */
+  get handledNumbers() { return this.#sequences.numbers(); }
   get received() { return this.#sequences.cursors("received"); }
 
   /** What a later program needs to go on from here. */
@@ -201,6 +215,7 @@ export class Session {
     this.save();
     this.#commands.detached();
     this.#requests.detached();
+    this.polls.detached();
     this.publisher.detached();
     this.tasks.detached();
     this.servers.detached();
@@ -211,6 +226,7 @@ export class Session {
   end(error) {
     this.#endedBy = error;
     this.#requests.end(error);
+    this.polls.end(error);
     this.publisher.end(error);
     this.tasks.end(error);
     this.servers.end(error);
@@ -291,7 +307,7 @@ export class Session {
   /** Takes what the broker sends. */
   receive(data) {
     const { message: m, size, wrong } = read(data, this.#connection.subprotocol);
-    const broken = (why) => this.#connection.end(new CallboardError({ code: "bad_message", message: `the broker violated the protocol: ${why}` }));
+    const broken = (why) => this.#connection.end(violation(why));
     if (wrong) return broken(wrong);
     if (Math.max(this.#sequences.size, this.#robots.come.seen.size) > maxSources) return broken(`more than ${maxSources} sources`);
     this.lease.renewIfDue();
@@ -353,6 +369,8 @@ export class Session {
     this.tasks.attached();
     this.#commands.setClock(m.clock);
     this.lease.renew();
+    this.lateness.welcomed(m.window ?? defaultWindow);
+    this.polls.attached();
     this.#commands.attached();
     this.publisher.attached(this.#connection);
     this.#tell({ type: "attached", url: this.#connection.url, broker: m.broker, session: m.session, attachment: m.attachment, resumed });
@@ -448,9 +466,8 @@ export class Session {
     s.prompt = this.#onlyLatest(m);
     if (skipped) m.skipped = skipped;
     else delete m.skipped;
-    m.trial ??= 0;
     const matched = (m.subscriptions ?? []).map((match) => this.subscriptions.get(match.id));
-    this.#numbered(m, "notification", s, m.seq, { fresh, fault, given, size: 2 * size, matched });
+    this.#numbered(notificationOf(m), s, m.seq, { fresh, fault, given, size: 2 * size, matched });
   }
 
   #gapped(m, size) {
@@ -462,17 +479,39 @@ export class Session {
     const given = this.#sequences.of(m.source).given;
     const { s, fresh, from, fault } = this.#sequences.gap(m.source, m.from, m.to);
     m.from = from;
-    this.#numbered(m, "gap", s, m.to, { fresh, fault, given, size });
+    this.#numbered(Object.assign(m, { type: "gap" }), s, m.to, { fresh, fault, given, size });
   }
 
   /** Gives what has numbers. What has no room was not given: it comes again. */
-  #numbered(m, type, s, seq, { fresh, fault, given, size, matched }) {
-    if (fault && !this.#push({ event: { type: "fault", source: m.source, reason: fault }, size: 0 })) s.given = given;
-    else if (fresh && !this.#push({
-      event: Object.assign(m, { type }), size, source: m.source, sequence: s, seq, incarnation: s.incarnation.received, revision: this.#believe(m, size),
+  #numbered(event, s, seq, { fresh, fault, given, size, matched }) {
+    const { source } = event;
+    if (fault && !this.#push({ event: { type: "fault", source, reason: fault }, size: 0 })) s.given = given;
+    else if (fresh && !this.#pushNumbered({
+      event, size, source, sequence: s, seq, incarnation: s.incarnation.received, revision: this.#believe(event, size),
       first: given + 1, matched, prompt: s.prompt,
     })) s.given = given;
-    this.#ackSoon(m.source, s);
+    this.#ackSoon(source, s);
+  }
+
+  #pushNumbered(item) {
+    if (item.matched && item.prompt) item.topic = this.#topicOf(item);
+    else if (item.matched) item.arrivedAt = performance.now();
+    if (!item.topic) item.sequence.irreplaceable = item.seq;
+    if (!this.#push(item)) return false;
+    this.latest.queued(item);
+    return true;
+  }
+
+  /** @returns {string | undefined} nothing if a "latest" notification must not be replaced */
+  #topicOf(item) {
+    const { source, robot, interface: name, index } = item.event;
+    const ids = this.#config.selfPaced || this.#queue.lockstep ? "" : groupOf(item);
+    return ids ? [source, robot, name, index, ids].join("\n") : undefined;
+  }
+
+  #releaseOverdue({ source, sequence, seq }) {
+    sequence.overdue = Math.max(sequence.overdue, seq);
+    this.#ackSoon(source, sequence);
   }
 
   /** The listeners are done with an item of the queue. */
@@ -516,6 +555,7 @@ export class Session {
   #onlyLatest(m) { return (m.subscriptions ?? []).every((match) => this.subscriptions.get(match.id)?.spec.keep === "latest"); }
 
   #ackSoon(source, s) {
+    s.releaseOverdue();
     if (this.attached && this.#identity.client) this.#acks.soon(source, s); // what was written to an anonymous client's socket counts
   }
 
@@ -526,11 +566,11 @@ export class Session {
 
   #replied(m) {
     if (m.key) this.tasks.replied(m);
-    else if (!this.#requests.replied(m) && !this.publisher.replied(m)) this.subscriptions.get(m.id)?.replied();
+    else if (!this.#requests.replied(m) && !this.polls.replied(m) && !this.publisher.replied(m)) this.subscriptions.get(m.id)?.replied();
   }
 
   #failed(error, size) {
-    if ([this.#requests, this.publisher, this.tasks, this.servers].some((part) => part.failed(error))) return;
+    if ([this.#requests, this.polls, this.publisher, this.tasks, this.servers].some((part) => part.failed(error))) return;
     const subscription = this.subscriptions.get(error.id);
     if (error.id === null && error.code === "conflict" && error.attachment !== null) return this.#connection.end(this.#conflict(error));
     const ended = subscription ? subscription.failed(error) : false;

@@ -14,6 +14,8 @@
  * @property {boolean} [waits] its sequence counts it as waiting
  * @property {number} [arrival] its place among the items that were kept
  * @property {string} [group] the subscriptions of an unread notification that may be evicted
+ * @property {number} [arrivedAt] ms, of a notification that can be late
+ * @property {string} [topic] while it waits, a newer notification of the same topic replaces it
  * @property {boolean} [isDropped] it is a gap that stands for dropped notifications
  * @property {boolean} [threw] a handler has failed on it
  * @property {Map<string, import("./belief.js").Revision>} [missedStates] of a gap: the last dropped change by subscription and robot
@@ -57,6 +59,9 @@ export class Items {
     this.#head = 0;
   }
 
+  /** @param {(item: Item) => boolean} wanted */
+  find(wanted) { return this.#items.find((item) => item && wanted(item)); }
+
   /** @param {(item: Item) => boolean} wanted selects the item to remove, which is the oldest such */
   extract(wanted) {
     const index = this.#items.findIndex((item) => item && wanted(item));
@@ -99,7 +104,7 @@ class Room {
  * @param {Item} item
  * @returns {string} the subscriptions of a notification if all have the trigger every. Other events have none, and are never evicted.
  */
-function groupOf({ event, matched = [] }) {
+export function groupOf({ event, matched = [] }) {
   const isEvery = matched.every((s, i) => s && (s.spec.trigger || "every") === "every" && typeof event.subscriptions[i].state !== "boolean");
   return isEvery ? matched.map((s) => s?.id).join("\n") : "";
 }
@@ -161,6 +166,9 @@ export class Unread {
     this.#gaps.delete(item.sequence);
     return this.#push(item);
   }
+
+  /** @param {(item: Item) => boolean} wanted */
+  find(wanted) { return this.#items.find(wanted); }
 
   /** @param {(item: Item) => boolean} [wanted] selects the item to take; by default the oldest */
   take(wanted) {

@@ -6,16 +6,14 @@
  */
 import { Client } from "../callboard.js";
 
-const client = await Client.dial();
-let interrupted = false;
-process.once("SIGINT", () => { interrupted = true; });
+using client = await Client.dial({ exitOnInterrupt: true });
 // Without select, each notification has the whole scan, which takes longer to decode.
 await client.subscribe({ id: "scan", condition: "laser.count > 0", select: { front: "laser.front", left: "laser.left", right: "laser.right" } });
 const turns = new Map(); // a robot keeps its direction of turn until the path is clear
 for await (const step of client.steps()) {
-  if (interrupted) break; // leaving the loop stops the robots
-  for (const { robot, subscriptions } of step.notifications) {
-    const scan = /** @type {Record<string, number>} */ (subscriptions[0].values);
+  for (const n of step.notifications) {
+    const { robot } = n;
+    const scan = n.values();
     if (scan.front > 0.8) {
       turns.delete(robot);
       step.velocity(robot, 0.5, 0, 0);
@@ -25,4 +23,3 @@ for await (const step of client.steps()) {
     }
   }
 }
-client.close();

@@ -1,35 +1,28 @@
 /**
- * Serves orders to drive a robot ahead; who asks is told how far it is, and when
- * it is there:
+ * Serves orders to drive a robot ahead, and reports their progress:
  *
  *     node drive.js ws://127.0.0.1:8800/ws r0
  *     callboard request r0/drive '{"metres": 1.5}' --progress
  */
 import { Client } from "../callboard.js";
 
+const place = { x: "position.x", y: "position.y" };
 const [broker, robot] = process.argv.slice(2);
-const client = await Client.dial({ brokers: [broker] });
-process.once("SIGINT", () => client.close()); // Ctrl-C ends the subscriptions
-
-const waiting = []; // for where the robot is
-const place = () => new Promise((resolve) => { waiting.push(resolve); });
-await client.subscribe({ condition: "position.time >= 0", robots: [robot], min_interval: 0.1, keep: "latest" }, {
-  notify: ({ reading }) => { for (const resolve of waiting.splice(0)) resolve(reading); },
-});
+const client = await Client.dial({ brokers: [broker], exitOnInterrupt: true });
 
 client.serve(`${robot}/drive`, async (task) => {
-  const begin = await place();
+  const start = await client.read(robot, place);
   let driven = 0;
   try {
-    while (driven < task.body.metres) {
-      task.signal.throwIfAborted();
-      await client.command({ robot, name: "velocity", args: [0.4, 0, 0, 1], ttl: 1 }); // for a second at most
-      const { x, y } = await place();
-      driven = Math.hypot(x - begin.x, y - begin.y);
+    await client.velocity(robot, { forward: 0.4 });
+    for await (const match of client.watch("position.time >= 0", { robot, select: place, keep: "latest", signal: task.signal })) {
+      const { x, y } = match.values();
+      driven = Math.hypot(x - start.x, y - start.y);
       task.progress({ driven });
+      if (driven >= task.body.metres) break;
     }
   } finally { // also if the order is cancelled
-    await client.command({ robot, name: "stop", ttl: 1 });
+    await client.stop(robot);
   }
   return { driven };
 });

@@ -6,13 +6,12 @@
 import { Client } from "../callboard.js";
 
 const [broker, robots] = process.argv.slice(2);
-const client = new Client({ brokers: [broker] });
+const client = new Client({ brokers: [broker], exitOnInterrupt: true });
 client.on("attached", ({ broker }) => console.log(`attached to ${broker}`));
 client.on("robot", ({ robot, device, state }) => console.log(`${device ? `${robot} ${device}` : robot} is ${state}`));
 client.on("gap", ({ why }) => console.log(`something was missed: ${why}`));
 client.on("status", ({ name, error }) => { if (name === "refused") throw error; });
 client.connect();
-process.once("SIGINT", () => client.close()); // Ctrl-C ends the subscriptions
 
 // With trigger change a robot's state comes once, and when it is another.
 const words = { moves: ["stands", "moves"], blocked: ["is free", "is blocked"] };

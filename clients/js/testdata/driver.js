@@ -92,16 +92,36 @@ function work(task) {
   });
 }
 
+/** Returns a signal that the action cancel aborts. */
+function signalOf(tag) {
+  asked.set(tag, new AbortController());
+  return asked.get(tag).signal;
+}
+
+const shownMatch = (match) => ({ robot: match.robot, time: match.time, values: match.values() });
+
 const actions = {
   listen,
   take,
   request: ({ queue, body, ...options }, tag) => {
-    asked.set(tag, new AbortController());
     return client.request(queue, body, {
-      ...options, signal: asked.get(tag).signal,
+      ...options, signal: signalOf(tag),
       accepted: (ahead) => print({ event: "accepted", ahead }), progress: (progress) => print({ event: "progress", progress }),
     });
   },
+  read: ({ robot, expression, select }) => client.read(robot, expression ?? select),
+  wait_until: async ({ condition, ...options }, tag) => shownMatch(await client.waitUntil(condition, { ...options, signal: signalOf(tag) })),
+  watch: async ({ condition, count, ...options }, tag) => {
+    const matches = [];
+    for await (const match of client.watch(condition, { ...options, signal: signalOf(tag) })) {
+      matches.push(shownMatch(match));
+      if (matches.length === count) break;
+    }
+    return matches;
+  },
+  sleep: ({ seconds, ...options }) => client.sleep(seconds, options),
+  velocity: ({ robot, ...options }) => client.velocity(robot, options),
+  stop_robot: ({ robot }) => client.stop(robot),
   cancel: async ({ tag }) => asked.get(tag).abort(Object.assign(new Error("a test"), { code: "aborted" })),
   serve: async ({ queue, at_once: atOnce, echo }) => {
     const s = client.serve(queue, echo ? ({ body }) => body : work, { atOnce });
@@ -124,10 +144,7 @@ const actions = {
   },
   change_hold: ({ name, robot }) => client[name](robot),
   lock_out: ({ robot, reason }) => client.hold(robot, { reason }),
-  command: (a, tag) => {
-    asked.set(tag, new AbortController());
-    return client.command(a, { signal: asked.get(tag).signal });
-  },
+  command: (a, tag) => client.command(a, { signal: signalOf(tag) }),
   publish: ({ confirm, ranges, ...r }) => client.publish(ranges ? { ...r, reading: { ranges: Float32Array.from(ranges) } } : r, { confirm }),
   stream: async ({ count, confirm = true, ...r }) => {
     const results = [];

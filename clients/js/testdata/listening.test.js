@@ -37,6 +37,12 @@ async function attach(t, config = {}) {
         broker.say({ op: "notify", source: "s1", seq, robot: "r0", subscriptions: ids.map((id) => ({ id })) });
       }
     },
+    /** Answers the first step of a loop as a broker with live robots does. */
+    async beLive() {
+      broker.say({ op: "error", code: "bad_message", message: 'unknown op "step"' });
+      await settle();
+      broker.say({ op: "reply", id: sent.findLast((m) => m.what === "replay").id, ok: true, result: { state: "live" } });
+    },
     subscribe(spec, handlers) {
       const result = client.subscribe({ condition: "true", ...spec }, handlers);
       broker.say({ op: "subscribed", id: spec.id, sources: ["s1"], robots: 1 });
@@ -118,7 +124,7 @@ for (const trigger of ["every", "rising"]) {
     await broker.subscribe({ id: "near", trigger });
     const first = client.steps();
     first.next();
-    broker.say({ op: "error", code: "bad_message", message: 'unknown op "step"' });
+    await broker.beLive();
     await first.return();
     broker.notify(5);
     const second = client.steps();
@@ -203,7 +209,7 @@ test("a second live steps loop skips old readings, but no transitions", async (t
   await broker.subscribe({ id: "edge", trigger: "rising" });
   const first = client.steps();
   const started = first.next();
-  broker.say({ op: "error", code: "bad_message", message: 'unknown op "step"' });
+  await broker.beLive();
   await started;
   broker.notify(1); // during the loop's body
   await settle();
@@ -259,4 +265,48 @@ test("a suspended page gives up its lease and its connection", { timeout: 30_000
   globalThis.document.dispatchEvent(new Event("freeze"));
   assert.deepEqual(broker.sent.at(-1), { op: "renew", end: true });
   assert.equal(broker.closeReason(), "lost");
+});
+
+for (const [selfPaced, want] of [[false, [3]], [true, [1, 2, 3]]]) {
+  test(`a waiting latest notification is replaced, unless the client paces itself: ${selfPaced}`, async (t) => {
+    const { client, broker } = await attach(t, { selfPaced });
+    await broker.subscribe({ id: "near", keep: "latest" });
+    broker.notify(3);
+    const seqs = [];
+    client.on("notification", (n) => seqs.push(n.seq));
+    await settle();
+    assert.deepEqual(seqs, want);
+    assert.equal(client.state().num.s1, 3);
+  });
+}
+
+test("a handler can read, and gets a typed reading", async (t) => {
+  const { client, broker } = await attach(t);
+  const seen = new Promise((resolve) => {
+    client.on("notification", async (n) => resolve([n.laser?.min, n.sonar, n.values(), await client.read("r0", { x: "position.x" })]));
+  });
+  broker.say({ op: "notify", source: "s1", seq: 1, interface: "ranger", subscriptions: [{ id: "near" }], reading: { min: 1, angle_min: 0 } });
+  broker.say({ op: "reply", id: broker.sent.at(-1).id, ok: true, result: { values: { x: 2 } } });
+  assert.deepEqual(await seen, [1, undefined, {}, { x: 2 }]);
+});
+
+test("a signal ends a watch while the loop's body runs", async (t) => {
+  const { client, broker } = await attach(t);
+  const abort = new AbortController();
+  const watch = client.watch("true", { signal: abort.signal });
+  const first = watch.next();
+  const matches = [1, 2].map((seq) => ({ source: "w", seq }));
+  broker.say({ op: "reply", id: broker.sent.at(-1).id, ok: true, result: { cursor: "c1", matches } });
+  await first;
+  abort.abort();
+  assert.partialDeepStrictEqual(broker.sent.at(-1), { op: "wait", cursor: "c1", end: true });
+  await assert.rejects(watch.next(), { name: "AbortError" });
+  assert.equal(broker.sent.filter((m) => m.end).length, 1);
+});
+
+test("a malformed result fails its call", async (t) => {
+  const { client, broker } = await attach(t);
+  const match = client.waitUntil("true");
+  broker.say({ op: "reply", id: broker.sent.at(-1).id, ok: true, result: { cursor: "c1", matches: [7] } });
+  await assert.rejects(match, { code: "bad_message", message: /violated the protocol/ });
 });

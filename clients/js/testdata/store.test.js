@@ -185,6 +185,6 @@ test("events wait for somebody who listens, and promises are waited for", async 
 
 test("an anonymous client has no store, and addresses are completed", () => {
   assert.throws(() => new Client({ brokers: ["b"], WebSocket: Socket, anonymous: true, store }), TypeError);
-  assert.throws(() => new Client({ brokers: [], WebSocket: Socket }), TypeError);
+  assert.deepEqual(new Client({}).known.map(({ url }) => url), [process.env.CALLBOARD_URL || "ws://127.0.0.1:8800/ws"]); // it does not connect
   assert.throws(() => new Client({ brokers: ["ftp://b"], WebSocket: Socket }), /scheme/);
 });

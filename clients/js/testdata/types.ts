@@ -45,3 +45,21 @@ await client.subscribe({ condition: "true", messages: true }, { notify: (n) => n
 await client.command({ robot: "*", name: "release", label: "night" });
 (await client.release("r0")).released[0].since.toFixed();
 await docks.stop();
+await client.velocity("r0", { forward: 0.3, turn: 0.5 });
+// @ts-expect-error: speeds are named
+client.velocity("r0", 0.3);
+// @ts-expect-error: a misspelt command
+client.command({ robot: "r0", name: "velocty" });
+// @ts-expect-error: a misspelt keep
+client.watch("true", { keep: "lastest" });
+const place = await client.read("r0", { x: "position.x" });
+place.x;
+// @ts-expect-error: it was not selected
+place.y;
+const match = await client.waitUntil("true", { robot: "r0", timeout: 1, trigger: "rising" });
+match.values().front;
+match.reading.heat;
+match.laser?.front?.toFixed();
+// @ts-expect-error: a misspelt field
+match.laser?.frnt;
+client satisfies Disposable;

@@ -26,7 +26,7 @@ export class Connections {
   /** @param {ConstructorParameters<typeof Client>[0]} config */
   create(config) {
     /** @type {Client} */
-    const client = new Client({ ...config, token: () => this.#token, choose: (current) => (current ? [] : this.#candidates(client)) });
+    const client = new Client({ ...config, selfPaced: true, token: () => this.#token, choose: (current) => (current ? [] : this.#candidates(client)) });
     this.#open.add(client);
     client.on("status", (status) => {
       if (status.name === "closed") this.#open.delete(client);
