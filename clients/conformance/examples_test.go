@@ -130,7 +130,9 @@ func built(t testing.TB, source string) *exec.Cmd {
 
 func begin(t *testing.T, cmd *exec.Cmd) *program {
 	t.Helper()
-	cmd.Stderr = t.Output()
+	if cmd.Stderr == nil {
+		cmd.Stderr = t.Output()
+	}
 	out, err := cmd.StdoutPipe()
 	if err != nil {
 		t.Fatal(err)
