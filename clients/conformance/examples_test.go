@@ -5,6 +5,7 @@ package conformance
 import (
 	"bufio"
 	"context"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -58,10 +59,16 @@ type program struct {
 	t     *testing.T
 	cmd   *exec.Cmd
 	lines chan string
+	log   strings.Builder // its standard error; complete after cmd.Wait
 }
 
 // runs starts a library's example, as a person does.
 func runs(t *testing.T, l library, example string, args ...string) *program {
+	t.Helper()
+	return begin(t, exampleCommand(t, l, example, args...))
+}
+
+func exampleCommand(t *testing.T, l library, example string, args ...string) *exec.Cmd {
 	t.Helper()
 	var cmd *exec.Cmd
 	switch l.name {
@@ -73,19 +80,13 @@ func runs(t *testing.T, l library, example string, args ...string) *program {
 		cmd = pythonCommand(t, "../python/examples/"+example+".py")
 	}
 	cmd.Args = append(cmd.Args, args...)
-	return begin(t, cmd)
-}
-
-// readme starts the first program that the manual shows for a library.
-func readme(t *testing.T, l library, broker string) *program {
-	t.Helper()
-	return startManualProgram(t, l, 0, strings.NewReplacer(manualBroker, broker))
+	return cmd
 }
 
 const manualBroker = "ws://127.0.0.1:8800/ws"
 
-// startManualProgram starts the code block with the given index on a library's page.
-func startManualProgram(t *testing.T, l library, index int, replacer *strings.Replacer) *program {
+// manualCommand prepares the first code block on a library's page that contains a text.
+func manualCommand(t *testing.T, l library, containing string, replacer *strings.Replacer) *exec.Cmd {
 	t.Helper()
 	page := map[string]string{"go": "go.md", "js": "javascript.md", "python": "python.md"}[l.name]
 	text, err := os.ReadFile("../../docs/4-programs/" + page)
@@ -93,8 +94,9 @@ func startManualProgram(t *testing.T, l library, index int, replacer *strings.Re
 		t.Fatal(err)
 	}
 	blocks := regexp.MustCompile("(?s)```"+l.name+"\n(.*?)```").FindAllSubmatch(text, -1)
-	if index >= len(blocks) {
-		t.Fatalf("%s has only %d programs", page, len(blocks))
+	index := slices.IndexFunc(blocks, func(block [][]byte) bool { return strings.Contains(string(block[1]), containing) })
+	if index < 0 {
+		t.Fatalf("%s has no program with %q", page, containing)
 	}
 	program := replacer.Replace(string(blocks[index][1]))
 	file := filepath.Join(t.TempDir(), "program."+map[string]string{"go": "go", "js": "mjs", "python": "py"}[l.name])
@@ -114,7 +116,7 @@ func startManualProgram(t *testing.T, l library, index int, replacer *strings.Re
 		cmd = pythonCommand(t, file)
 		cmd.Env = append(cmd.Env, "PYTHONUNBUFFERED=1")
 	}
-	return begin(t, cmd)
+	return cmd
 }
 
 // built builds a Go program, a file or a package.
@@ -130,9 +132,8 @@ func built(t testing.TB, source string) *exec.Cmd {
 
 func begin(t *testing.T, cmd *exec.Cmd) *program {
 	t.Helper()
-	if cmd.Stderr == nil {
-		cmd.Stderr = t.Output()
-	}
+	p := &program{t: t, cmd: cmd, lines: make(chan string, 1<<12)}
+	cmd.Stderr = io.MultiWriter(t.Output(), &p.log)
 	out, err := cmd.StdoutPipe()
 	if err != nil {
 		t.Fatal(err)
@@ -140,7 +141,6 @@ func begin(t *testing.T, cmd *exec.Cmd) *program {
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
-	p := &program{t: t, cmd: cmd, lines: make(chan string, 1<<12)}
 	read := make(chan struct{})
 	go func() {
 		defer close(read)
@@ -218,7 +218,19 @@ func (p *program) interrupt() {
 	}
 }
 
-// TestManualPrograms runs both programs of each library's page. The second is stopped during
+// interruptQuietly is interrupt for a program that must fail without having logged anything.
+func (p *program) interruptQuietly() {
+	p.t.Helper()
+	p.interrupt()
+	if p.cmd.Wait() == nil {
+		p.t.Error("the program exits with status 0 after Ctrl-C")
+	}
+	if p.log.Len() > 0 {
+		p.t.Errorf("the program has logged:\n%s", &p.log)
+	}
+}
+
+// TestManualPrograms runs the subscribing programs of each library's page. One is stopped during
 // a match, and must print that match when it resumes at another broker.
 func TestManualPrograms(t *testing.T) {
 	systemtest.Require(t)
@@ -228,13 +240,14 @@ func TestManualPrograms(t *testing.T) {
 			here, there := p.relays[0].url(), p.relays[1].url()
 			stateFile := filepath.Join(t.TempDir(), "watcher.json")
 			startResuming := func(broker string) *program {
-				return startManualProgram(t, l, 1, strings.NewReplacer(manualBroker, broker, "watcher.json", stateFile))
+				return begin(t, manualCommand(t, l, "watcher.json", strings.NewReplacer(manualBroker, broker, "watcher.json", stateFile)))
 			}
-			first := readme(t, l, here)
+			asWitness := strings.NewReplacer(manualBroker, here, "watcher.json", stateFile+".witness", `"watcher"`, `"witness"`)
+			first := begin(t, manualCommand(t, l, "laser.min < 0.35", asWitness))
 			first.says(`r1 [\d.]+ 0\.\d+`)
 			resuming := startResuming(here)
 			resuming.says(`r1 [\d.]+ 0\.\d+`)
-			resuming.interrupt()
+			resuming.interruptQuietly()
 
 			driver := libraries[0].start(t, object{"brokers": []any{here}, "client": "driver"})
 			driver.say(t, object{"tag": "1", "do": "command", "args": object{"robot": "r0", "name": "velocity", "args": []any{0.4, 0, 0}}})
@@ -244,6 +257,13 @@ func TestManualPrograms(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestManualAsyncioProgram(t *testing.T) {
+	t.Setenv("CALLBOARD_URL", newLane(t, 2)[0])
+	running := begin(t, manualCommand(t, library{name: "python"}, "asyncio", strings.NewReplacer()))
+	running.says("r0 has arrived", "r1 has arrived")
+	running.ends()
 }
 
 // orders asks the example that serves orders to drive r1 a metre, and then far too many,

@@ -4,7 +4,7 @@ package conformance
 
 import (
 	"context"
-	"os"
+	"strings"
 	"testing"
 	"time"
 
@@ -88,21 +88,17 @@ func TestInterruptedProgramsUnsubscribe(t *testing.T) {
 				t.Run(args[0], func(t *testing.T) {
 					var running *program
 					if args[0] == "manual" {
-						running = readme(t, l, broker)
+						running = begin(t, manualCommand(t, l, "laser.front < 0.5", strings.NewReplacer()))
 					} else {
 						running = runs(t, l, args[0], args[1:]...)
 					}
-					awaitSubscriptions(t, broker, true)
-					if err := running.cmd.Process.Signal(os.Interrupt); err != nil {
-						t.Fatal(err)
+					if args[0] == "drive" { // it subscribes only during an order
+						running.says("serves r1/drive")
+					} else {
+						awaitSubscriptions(t, broker, true)
 					}
+					running.interruptQuietly()
 					awaitSubscriptions(t, broker, false)
-					exited := time.AfterFunc(patience, func() { _ = running.cmd.Process.Kill() })
-					for range running.lines {
-					}
-					if !exited.Stop() {
-						t.Error("it did not exit")
-					}
 				})
 			}
 		})

@@ -84,26 +84,14 @@ func testWallLive(t *testing.T, wall []string, speed float64) {
 	broker := newLane(t, speed)[0]
 	cmd := exec.Command(wall[0], wall[1:]...)
 	cmd.Env = append(os.Environ(), "CALLBOARD_URL="+broker)
-	var log bytes.Buffer
-	cmd.Stderr = &log
 	running := begin(t, cmd)
-	t.Cleanup(func() {
-		running.cmd.Process.Kill()
-		running.cmd.Wait()
-		if log.Len() > 0 {
-			t.Errorf("the program has logged:\n%s", &log)
-		}
-	})
 	x, err := strconv.ParseFloat(running.nextLine(), 64)
 	if err != nil {
 		t.Fatal(err)
 	}
 	running.says(`r1 0\.\d+`)
 	expectAtWall(t, broker, speed, x)
-	running.interrupt()
-	if cmd.Wait() == nil {
-		t.Error("the program exits with status 0 after Ctrl-C")
-	}
+	running.interruptQuietly()
 	awaitSubscriptions(t, broker, false)
 }
 
