@@ -13,9 +13,10 @@ using client = await Client.dial({ brokers, exitOnInterrupt: true });
 client.on("attached", ({ broker }) => console.log(`attached to ${broker}`));
 
 let printedAt = 0;
-for await (const match of client.watch("position.time >= 0", { robot: follower, select: pose, min_interval: 0.1, keep: "latest" })) {
-  const here = match.values();
-  const there = await client.read(leader, pose);
+// A watch of the follower would end when a lost connection interrupts its velocity.
+for await (const match of client.watch("position.time >= 0", { robot: leader, select: pose, min_interval: 0.1, keep: "latest" })) {
+  const there = match.values();
+  const here = await client.read(follower, pose);
   const [dx, dy] = [there.x - here.x, there.y - here.y];
   const ahead = Math.hypot(dx, dy);
   const angle = Math.atan2(dy, dx) - here.yaw;

@@ -24,9 +24,10 @@ async def report_brokers(client: callboard.Client) -> None:
 
 async def follow(client: callboard.Client, leader: str, follower: str) -> None:
     printed_at = 0.0
-    async for match in client.watch("position.time >= 0", robot=follower, select=POSE, min_interval=0.1, keep="latest"):
-        here = match.values()
-        there = await client.read(leader, POSE)
+    # A watch of the follower would end when a lost connection interrupts its velocity.
+    async for match in client.watch("position.time >= 0", robot=leader, select=POSE, min_interval=0.1, keep="latest"):
+        there = match.values()
+        here = await client.read(follower, POSE)
         dx, dy = there["x"] - here["x"], there["y"] - here["y"]
         ahead = math.hypot(dx, dy)
         turn = math.remainder(math.atan2(dy, dx) - here["yaw"], math.tau)
