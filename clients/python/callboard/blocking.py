@@ -25,7 +25,6 @@ from typing import Any, Callable, Coroutine, Self, TypeVar, Unpack, overload
 
 from . import client as asynchronous
 from . import serve as asynchronous_serve
-from .calls import Calls
 from .commands import RESET_TTL
 from .errors import CallboardError, closed, forked, unavailable
 from .events import BlindCause, Event, Notification, State, Subscribed
@@ -41,7 +40,7 @@ from .waits import Watch
 T = TypeVar("T")
 
 
-class Client(Calls):
+class Client:
     """callboard.Client, whose calls wait. It takes the same arguments, and is attached when it is made.
 
     timeout is how many seconds a call may wait for its answer, unless the call has its
@@ -128,6 +127,7 @@ class Client(Calls):
             self._stop()
 
     def close(self) -> None:
+        """Closes the client: its velocities stop, what was handled is acknowledged, and the subscriptions of a random id end."""
         self.__exit__(GeneratorExit, None, None)
 
     def __iter__(self) -> Self:
@@ -200,15 +200,25 @@ class Client(Calls):
         return self._client.id
 
     def state(self) -> State:
+        """Returns what a later program needs to go on from here."""
         return self._client.state()
 
     def blind(self, id: str) -> builtins.list[BlindCause]:
+        """Returns the robots for which a subscription lacks an input, as the broker last reported them."""
         return self._client.blind(id)
 
     def velocity(self, robot: str, *, timeout: float | None = None, **options: Unpack[VelocityOptions]) -> Any:
+        """Drives a robot, in m/s and rad/s. A positive turn is to the left.
+
+        The velocity lasts until another replaces it, for duration seconds of the robot's
+        time, or until the client closes or hangs for 3 s. With detach it outlasts the
+        client. If rules reduced it, the result is {"limited_by": [names]}.
+        For a pattern, it raises unless every robot has confirmed.
+        """
         return self._ask(self._client.velocity(robot, **options), timeout)
 
     def stop(self, robot: str, *, timeout: float | None = None) -> None:
+        """Stops a robot, or all that match a pattern. Raises unless every robot has confirmed."""
         self._ask(self._client.stop(robot), timeout, outlasts_timeout=True)
 
     @overload
@@ -216,12 +226,34 @@ class Client(Calls):
     @overload
     def read(self, robot: str, expression: Mapping[str, str], *, timeout: float | None = None) -> dict[str, Any]: ...
     def read(self, robot: str, expression: str | Mapping[str, str], *, timeout: float | None = None) -> Any:
+        """Returns the present value of an expression, such as "laser.front".
+
+        A map of names to expressions gives a map of values, all from one step. It never
+        returns an outdated value: it raises CallboardError (blind), with the cause.
+        """
         return self._ask(self._client.read(robot, expression), timeout)
 
     def wait_until(self, condition: str, **options: Unpack[WaitOptions]) -> Notification:
+        """Returns the first match of a condition, at once if it already holds.
+
+        It takes the options of subscribe, and robot for a single one. timeout is in seconds
+        of the robot's time; the default is no limit. It raises CallboardError with the code:
+
+        - blind, if an input is missing for a robot that the call names or the program
+          drives. Other blind robots are logged, as are all with allow_blind.
+        - interrupted, if the program's velocity for one of its robots has ended early.
+        - lost, if a match may be missing.
+        - timeout, or ended at the end of `callboard run`.
+        """
         return self._do(self._client.wait_until(condition, **options))
 
     def watch(self, condition: str, **options: Unpack[WaitOptions]) -> Generator[Notification]:
+        """Returns an iterator over the matches of a condition. Leaving the loop ends its subscription.
+
+        It has the options and errors of wait_until, but ends without an error at its
+        timeout, or at the end of `callboard run`. If the loop's body is slower than the
+        matches, pass keep="latest" to skip old ones.
+        """
         return self._matches(self._client.watch(condition, **options))
 
     def _matches(self, watch: Watch) -> Generator[Notification]:
@@ -236,38 +268,102 @@ class Client(Calls):
                 self._loop.call_soon_threadsafe(watch.close)
 
     def sleep(self, seconds: float, *, robot: str | None = None, robots: builtins.list[str] | None = None) -> None:
+        """Waits for that much of a robot's time. With several robots, by default all, the first to reach it ends the wait.
+
+        It raises CallboardError (interrupted) if the program's velocity for one of them
+        ends early, and (ended) at the end of `callboard run`.
+        """
         self._do(self._client.sleep(seconds, robot=robot, robots=robots))
 
     def subscribe(self, id: str, condition: str, *, timeout: float | None = None, **options: Unpack[SubscribeOptions]) -> Subscribed:
+        """Asks for notifications and returns when the subscription is in force, or raises the broker's error.
+
+        robots and devices are names or patterns, all by default. trigger is
+        "every" matching reading (the default), "rising" or "change". min_interval
+        and for_ are seconds of the readings' time. select maps names to
+        expressions, which are sent instead of the reading. keep is "all" (the
+        default), or "latest": of what waits only the newest per robot and device.
+        initial also tests the latest readings at once, as "change" always does.
+        messages sends the original Player messages instead of the reading.
+        The subscription goes on over lost connections. Repeating an identical call
+        changes nothing.
+        """
         return self._ask(self._client.subscribe(id, condition, **options), timeout)
 
     def update(self, id: str, *, timeout: float | None = None, **changes: Unpack[UpdateOptions]) -> Subscribed:
+        """Changes a subscription. Nothing is missed, nothing comes twice; after an error all is as it was."""
         return self._ask(self._client.update(id, **changes), timeout)
 
     def unsubscribe(self, id: str, *, timeout: float | None = None) -> None:
+        """Ends a subscription. What is still on its way may come until then."""
         self._ask(self._client.unsubscribe(id), timeout)
 
     def command(self, robot: str, name: CommandName, *args: Any, timeout: float | None = None, **options: Unpack[CommandOptions]) -> Any:
+        """Sends a command to a robot, once attached, and returns its result.
+
+        It is never sent twice: a connection that is lost before the answer is an
+        error (lost). ttl is how many seconds it may wait for the robot. With a key,
+        a lasting name that is unique for this client, it is carried out once,
+        whatever becomes of connections and brokers meanwhile.
+
+        A velocity ends when the client closes, or its event loop is blocked for 3 s. With
+        detach it continues. Its duration, the fourth argument, counts the robot's time.
+        With untimed it counts real time, as a joystick needs.
+
+        A reason makes a hold a lock-out. A label marks a hold, and a release with a
+        label ends only the holds that have it.
+
+        A velocity that rules reduced returns {"limited_by": [names]}. A velocity or stop
+        for a pattern returns each robot's outcome in "robots", even if some have failed.
+        """
         if name == "reset" and timeout is None:
             timeout = self._reset_timeout(options.get("ttl"))
         return self._ask(self._client.command(robot, name, *args, **options), timeout, outlasts_timeout=name in ("stop", "hold"))
 
     def hold(self, robot: str, *, reason: str | None = None, timeout: float | None = None) -> HoldResult:
+        """Stops a robot, or all that match a pattern, until release. Raises unless every robot and broker has confirmed.
+
+        A reason makes it a lock-out: it refuses take, and a release must name the robot or
+        repeat the pattern. Raises unless the broker confirms the lock-out.
+        """
         return self._ask(self._client.hold(robot, reason=reason), timeout, outlasts_timeout=True)
 
     def take(self, robot: str, *, timeout: float | None = None) -> HoldResult:
+        """Holds one robot, but lets the current connection drive it. It becomes a plain hold when that connection ends."""
         return self._ask(self._client.take(robot), timeout)
 
     def release(self, robot: str, *, timeout: float | None = None) -> HoldResult:
+        """Ends the holds of a robot, or of all that match a pattern. It starts no motion.
+
+        For a name, the result lists those holds in "released". For a pattern, each of its
+        "robots" does, and "ended" lists the standing holds that have ended.
+        """
         return self._ask(self._client.release(robot), timeout)
 
     def reset(self, robot: str, *, timeout: float | None = None) -> HoldResult:
+        """Returns a simulated robot, or all that match a pattern, to the start, and begins a new trial.
+
+        Raises unless every robot and broker has confirmed.
+        """
         return self._ask(self._client.reset(robot), self._reset_timeout(None) if timeout is None else timeout)
 
     def publish(self, robot: str, reading: Mapping[str, Any], *, timeout: float | None = None, **options: Unpack[PublishOptions]) -> None:
+        """Sends a reading, and returns once the broker has tested it.
+
+        It is resent after a reconnect or move, and tested once. If the call is cancelled,
+        it may still be published. With confirm=False it is sent at most once: the call
+        waits only for a connection that is not congested, and a rejection arrives as a
+        Failure event.
+
+        interface is custom, laser, sonar, position or power. time defaults to that of the
+        robot's latest Player reading, else the broker's clock. NaN and inf are sent as
+        null. -inf is an error. world places a new robot; it defaults to the only world, if
+        there is just one.
+        """
         self._ask(self._client.publish(robot, reading, **options), timeout)
 
     def start_publish(self, robot: str, reading: Mapping[str, Any], *, timeout: float | None = None, **options: Unpack[StartPublishOptions]) -> Future[None]:
+        """Like publish, but returns a future once the reading is queued. It waits while 256 readings or 4 MiB are unanswered."""
         result = self._ask(self._client.start_publish(robot, reading, **options), timeout)
         return asyncio.run_coroutine_threadsafe(asyncio.wait_for(result, None), self._loop)
 
@@ -283,6 +379,20 @@ class Client(Calls):
         progress: Callable[[Any], Any] | None = None,
         timeout: float | None = None,
     ) -> Any:
+        """Has a program that serves the queue do a task, and returns its answer.
+
+        It lasts over lost connections, roams and brokers that are killed. An error's
+        code says how the task has ended otherwise: failed (the server's own error),
+        expired, cancelled, unavailable, overloaded. If the call is cancelled, so is
+        the task.
+
+        ttl is how many seconds it may wait and take (10 if left out). key is its
+        lasting name, unique for this client: the same key again, also of a later
+        program with the same client id, is the same task. accepted is called when it
+        is stored, with how many are before it, progress with what the server tells of
+        how it comes on. The blocking client calls both in the caller's thread, where they
+        may call the client.
+        """
         calls: queues.SimpleQueue[tuple[Callable[[Any], Any], Any] | None] = queues.SimpleQueue()
 
         def deferred(handler: Callable[[Any], Any] | None) -> Callable[[Any], None] | None:
@@ -333,12 +443,15 @@ class Client(Calls):
         return server
 
     def list(self, what: str, *, timeout: float | None = None) -> Any:
+        """Returns what the broker knows of "robots", "brokers" or "subscriptions"."""
         return self._ask(self._client.list(what), timeout)
 
     def list_partial(self, what: str, *, timeout: float | None = None) -> tuple[Any, tuple[str, ...]]:
+        """Like list, and also returns the brokers whose part is missing because they did not answer in time."""
         return self._ask(self._client.list_partial(what), timeout)
 
     def move(self, url: str, *, timeout: float | None = None) -> None:
+        """Hands over to another broker, and returns when that has taken the client. Another move replaces it (overtaken)."""
         self._ask(self._client.move(url), timeout)
 
 

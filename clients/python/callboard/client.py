@@ -9,7 +9,6 @@ from dataclasses import dataclass
 from time import monotonic
 from typing import Any, Callable, Self, cast, overload
 
-from .calls import Calls
 from .errors import CallboardError, closed, forked
 from .events import BlindCause, Event, Notification, State, Subscribed
 from .hold import HoldResult, has_pattern, require_confirmed, require_locked_out
@@ -46,7 +45,7 @@ class _Config:
     ack_delay: float
 
 
-class Client(Calls):
+class Client:
     """A client of Callboard. Its methods are for one event loop.
 
     brokers are addresses ("host:port", ws://…, wss://…), best first; those that
@@ -153,6 +152,7 @@ class Client(Calls):
             raise self._error
 
     async def close(self) -> None:
+        """Closes the client: its velocities stop, what was handled is acknowledged, and the subscriptions of a random id end."""
         if self._roamer and not self._over.is_set() and self._pid == os.getpid():
             self._session.lease.end()
             await self._steps.leave()
@@ -232,9 +232,11 @@ class Client(Calls):
         return self._roamer.roster.known() if self._roamer else []
 
     def state(self) -> State:
+        """Returns what a later program needs to go on from here."""
         return self._session.state()
 
     def blind(self, id: str) -> builtins.list[BlindCause]:
+        """Returns the robots for which a subscription lacks an input, as the broker last reported them."""
         s = self._session.subscriptions.get(id)
         return list(s.blind) if s else []
 
@@ -264,11 +266,19 @@ class Client(Calls):
 
     @checked
     async def velocity(self, robot: str, *, forward: float = 0, turn: float = 0, sideways: float = 0, duration: float | None = None, detach: bool | None = None) -> Any:
+        """Drives a robot, in m/s and rad/s. A positive turn is to the left.
+
+        The velocity lasts until another replaces it, for duration seconds of the robot's
+        time, or until the client closes or hangs for 3 s. With detach it outlasts the
+        client. If rules reduced it, the result is {"limited_by": [names]}.
+        For a pattern, it raises unless every robot has confirmed.
+        """
         durations = [] if duration is None else [duration]
         return await self._move_robots(robot, "velocity", float(forward), float(sideways), float(turn), *durations, detach=detach)
 
     @checked
     async def stop(self, robot: str) -> None:
+        """Stops a robot, or all that match a pattern. Raises unless every robot has confirmed."""
         await self._move_robots(robot, "stop")
 
     async def _move_robots(self, robot: str, name: CommandName, *args: float, detach: bool | None = None) -> Any:
@@ -281,6 +291,11 @@ class Client(Calls):
     async def read(self, robot: str, expression: Mapping[str, str]) -> dict[str, Any]: ...
     @checked
     async def read(self, robot: str, expression: str | Mapping[str, str]) -> Any:
+        """Returns the present value of an expression, such as "laser.front".
+
+        A map of names to expressions gives a map of values, all from one step. It never
+        returns an outdated value: it raises CallboardError (blind), with the cause.
+        """
         self._open()
         return await self._waits.read(robot, expression)
 
@@ -302,6 +317,17 @@ class Client(Calls):
         initial: bool | None = None,
         messages: bool | None = None,
     ) -> Notification:
+        """Returns the first match of a condition, at once if it already holds.
+
+        It takes the options of subscribe, and robot for a single one. timeout is in seconds
+        of the robot's time; the default is no limit. It raises CallboardError with the code:
+
+        - blind, if an input is missing for a robot that the call names or the program
+          drives. Other blind robots are logged, as are all with allow_blind.
+        - interrupted, if the program's velocity for one of its robots has ended early.
+        - lost, if a match may be missing.
+        - timeout, or ended at the end of `callboard run`.
+        """
         self._open()
         options = _fields(robots=robots, devices=devices, trigger=trigger, min_interval=min_interval, for_=for_, select=select, keep=keep, initial=initial, messages=messages)
         return await self._waits.until(_fields(condition=condition, robot=robot, timeout=timeout, allow_blind=allow_blind) | options)
@@ -324,12 +350,23 @@ class Client(Calls):
         initial: bool | None = None,
         messages: bool | None = None,
     ) -> Watch:
+        """Returns an iterator over the matches of a condition. Leaving the loop ends its subscription.
+
+        It has the options and errors of wait_until, but ends without an error at its
+        timeout, or at the end of `callboard run`. If the loop's body is slower than the
+        matches, pass keep="latest" to skip old ones.
+        """
         self._open()
         options = _fields(robots=robots, devices=devices, trigger=trigger, min_interval=min_interval, for_=for_, select=select, keep=keep, initial=initial, messages=messages)
         return self._waits.watch(_fields(condition=condition, robot=robot, timeout=timeout, allow_blind=allow_blind) | options)
 
     @checked
     async def sleep(self, seconds: float, *, robot: str | None = None, robots: builtins.list[str] | None = None) -> None:
+        """Waits for that much of a robot's time. With several robots, by default all, the first to reach it ends the wait.
+
+        It raises CallboardError (interrupted) if the program's velocity for one of them
+        ends early, and (ended) at the end of `callboard run`.
+        """
         self._open()
         await self._waits.sleep(_fields(timeout=seconds, robot=robot, robots=robots))
 
@@ -349,6 +386,18 @@ class Client(Calls):
         initial: bool | None = None,
         messages: bool | None = None,
     ) -> Subscribed:
+        """Asks for notifications and returns when the subscription is in force, or raises the broker's error.
+
+        robots and devices are names or patterns, all by default. trigger is
+        "every" matching reading (the default), "rising" or "change". min_interval
+        and for_ are seconds of the readings' time. select maps names to
+        expressions, which are sent instead of the reading. keep is "all" (the
+        default), or "latest": of what waits only the newest per robot and device.
+        initial also tests the latest readings at once, as "change" always does.
+        messages sends the original Player messages instead of the reading.
+        The subscription goes on over lost connections. Repeating an identical call
+        changes nothing.
+        """
         self._open()
         fields = _fields(robots=robots, devices=devices, trigger=trigger, min_interval=min_interval, for_=for_, select=select, keep=keep, initial=initial, messages=messages)
         return await self._session.subscribe({"id": id, "condition": condition, **fields})
@@ -369,11 +418,13 @@ class Client(Calls):
         initial: bool | None = None,
         messages: bool | None = None,
     ) -> Subscribed:
+        """Changes a subscription. Nothing is missed, nothing comes twice; after an error all is as it was."""
         self._open()
         fields = _fields(condition=condition, robots=robots, devices=devices, trigger=trigger, min_interval=min_interval, for_=for_, select=select, keep=keep, initial=initial, messages=messages)
         return await self._session.change(id, "update", fields)
 
     async def unsubscribe(self, id: str) -> None:
+        """Ends a subscription. What is still on its way may come until then."""
         self._open()
         await self._session.change(id, "unsubscribe", {})
 
@@ -392,24 +443,56 @@ class Client(Calls):
         reason: str | None = None,
         label: str | None = None,
     ) -> Any:
+        """Sends a command to a robot, once attached, and returns its result.
+
+        It is never sent twice: a connection that is lost before the answer is an
+        error (lost). ttl is how many seconds it may wait for the robot. With a key,
+        a lasting name that is unique for this client, it is carried out once,
+        whatever becomes of connections and brokers meanwhile.
+
+        A velocity ends when the client closes, or its event loop is blocked for 3 s. With
+        detach it continues. Its duration, the fourth argument, counts the robot's time.
+        With untimed it counts real time, as a joystick needs.
+
+        A reason makes a hold a lock-out. A label marks a hold, and a release with a
+        label ends only the holds that have it.
+
+        A velocity that rules reduced returns {"limited_by": [names]}. A velocity or stop
+        for a pattern returns each robot's outcome in "robots", even if some have failed.
+        """
         self._open()
         fields = _fields(args=list(args) or None, interface=interface, index=index, ttl=ttl, key=key, detach=detach, untimed=untimed, reason=reason, label=label)
         return await self._session.request({"op": "command", "robot": robot, "name": name, **fields})
 
     @checked
     async def hold(self, robot: str, *, reason: str | None = None) -> HoldResult:
+        """Stops a robot, or all that match a pattern, until release. Raises unless every robot and broker has confirmed.
+
+        A reason makes it a lock-out: it refuses take, and a release must name the robot or
+        repeat the pattern. Raises unless the broker confirms the lock-out.
+        """
         if reason == "":
             raise CallboardError("bad_message", "a lock-out needs a reason")
         result = require_confirmed(await self.command(robot, "hold", reason=reason))
         return result if reason is None else require_locked_out(result)
 
     async def take(self, robot: str) -> HoldResult:
+        """Holds one robot, but lets the current connection drive it. It becomes a plain hold when that connection ends."""
         return require_confirmed(await self.command(robot, "take"))
 
     async def release(self, robot: str) -> HoldResult:
+        """Ends the holds of a robot, or of all that match a pattern. It starts no motion.
+
+        For a name, the result lists those holds in "released". For a pattern, each of its
+        "robots" does, and "ended" lists the standing holds that have ended.
+        """
         return require_confirmed(await self.command(robot, "release"))
 
     async def reset(self, robot: str) -> HoldResult:
+        """Returns a simulated robot, or all that match a pattern, to the start, and begins a new trial.
+
+        Raises unless every robot and broker has confirmed.
+        """
         return require_confirmed(await self.command(robot, "reset"))
 
     @checked_reading
@@ -424,6 +507,18 @@ class Client(Calls):
         world: str | None = None,
         confirm: bool = True,
     ) -> None:
+        """Sends a reading, and returns once the broker has tested it.
+
+        It is resent after a reconnect or move, and tested once. If the call is cancelled,
+        it may still be published. With confirm=False it is sent at most once: the call
+        waits only for a connection that is not congested, and a rejection arrives as a
+        Failure event.
+
+        interface is custom, laser, sonar, position or power. time defaults to that of the
+        robot's latest Player reading, else the broker's clock. NaN and inf are sent as
+        null. -inf is an error. world places a new robot; it defaults to the only world, if
+        there is just one.
+        """
         self._open()
         result = await self._session.publisher.start(_fields(robot=robot, reading=reading, interface=interface, index=index, time=time, world=world), confirm)
         await result
@@ -432,6 +527,7 @@ class Client(Calls):
     async def start_publish(
         self, robot: str, reading: Mapping[str, Any], *, interface: str = "custom", index: int | None = None, time: float | None = None, world: str | None = None
     ) -> asyncio.Future[None]:
+        """Like publish, but returns a future once the reading is queued. It waits while 256 readings or 4 MiB are unanswered."""
         self._open()
         return await self._session.publisher.start(_fields(robot=robot, reading=reading, interface=interface, index=index, time=time, world=world), True)
 
@@ -446,6 +542,20 @@ class Client(Calls):
         accepted: Callable[[int], Any] | None = None,
         progress: Callable[[Any], Any] | None = None,
     ) -> Any:
+        """Has a program that serves the queue do a task, and returns its answer.
+
+        It lasts over lost connections, roams and brokers that are killed. An error's
+        code says how the task has ended otherwise: failed (the server's own error),
+        expired, cancelled, unavailable, overloaded. If the call is cancelled, so is
+        the task.
+
+        ttl is how many seconds it may wait and take (10 if left out). key is its
+        lasting name, unique for this client: the same key again, also of a later
+        program with the same client id, is the same task. accepted is called when it
+        is stored, with how many are before it, progress with what the server tells of
+        how it comes on. The blocking client calls both in the caller's thread, where they
+        may call the client.
+        """
         self._open()
         return await self._session.tasks.ask({"op": "request", "queue": queue, "body": body, **_fields(key=key)}, ttl, accepted, progress)
 
@@ -464,15 +574,18 @@ class Client(Calls):
         return server
 
     async def list(self, what: str) -> Any:
+        """Returns what the broker knows of "robots", "brokers" or "subscriptions"."""
         items, _ = await self.list_partial(what)
         return items
 
     async def list_partial(self, what: str) -> tuple[Any, tuple[str, ...]]:
+        """Like list, and also returns the brokers whose part is missing because they did not answer in time."""
         self._open()
         items, unlisted = await self._session.request({"op": "list", "what": what})
         return items, unlisted
 
     async def move(self, url: str) -> None:
+        """Hands over to another broker, and returns when that has taken the client. Another move replaces it (overtaken)."""
         self._open()
         if not self._roamer:
             raise closed()

@@ -5,7 +5,6 @@ import importlib
 import inspect
 import json
 import math
-import pydoc
 import sys
 import unittest
 from collections.abc import Callable
@@ -14,6 +13,8 @@ from pathlib import Path
 from typing import Any
 
 sys.path.insert(0, str(Path(__file__).resolve().parent.parent))
+
+from copy_help import blocking_with_help
 
 from callboard import CallboardError, Client, Step, blocking
 
@@ -119,8 +120,8 @@ class Options(unittest.IsolatedAsyncioTestCase):
         for client in Client, blocking.Client:
             for name, member in inspect.getmembers(client):
                 if not name.startswith("_"):
-                    self.assertTrue(inspect.getdoc(member), f"{client.__module__}: {name}")
-        self.assertIn("min_interval", pydoc.render_doc(blocking.Client.subscribe))
+                    self.assertTrue(member.__doc__, f"{client.__module__}: {name}")
+        self.assertEqual(inspect.getsource(blocking), blocking_with_help(), "run testdata/copy_help.py")
 
 
 if __name__ == "__main__":
