@@ -14,7 +14,6 @@ with Client(token="secret", timeout=1) as client:
     client.subscribe("near", "true", trigger="raising")  # type: ignore[arg-type]
     client.watch("true", keep="lastest")  # type: ignore[arg-type]
     client.command("r0", "velocty", 0.5)  # type: ignore[arg-type]
-    client.velocity("r0", 0.3, 0.5)  # type: ignore[call-arg]
     assert_type(client.read("r0", {"x": "position.x"}), dict[str, Any])
     match = client.wait_until("true", robot="r0", timeout=1, trigger="rising")
     if match.laser:
@@ -28,3 +27,4 @@ Client(tokn="secret")  # type: ignore[call-arg]
 async def misspell(client: callboard.Client) -> None:
     await client.wait_until("true", trigger="raising")  # type: ignore[arg-type]
     await client.command("r0", "velocty", 0.5)  # type: ignore[arg-type]
+    await client.velocity("r0", 0.3)  # type: ignore[call-arg]
