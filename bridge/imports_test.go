@@ -156,6 +156,7 @@ var wallClock = map[string]string{
 	"bridge/recording/search/file.go":                        "recorded arrival times, to merge files",
 	"bridge/recording/damage.go":                             "recorded arrival times",
 	"bridge/recording/replay/annotation.go":                  "recorded arrival times, beside the stamps",
+	"bridge/recording/replay/step_clock.go":                  "recorded arrival times, to find late readings",
 	"bridge/recording/search/sequence.go":                    "recorded arrival times, for ticks",
 	"bridge/robots/odometry/memory.go":                       "from one process to another",
 	"bridge/recording/trial_gaps.go":                         "recorded arrival times, to find trials",

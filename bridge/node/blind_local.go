@@ -15,17 +15,36 @@ import (
 type LocalBlindness struct {
 	*blind.Tracker
 	sessions map[string]*subscribe.Session
+	clocks   map[string]func() float64 // see SetClock
+	away     map[string]bool
 	changed  bool
 	unplaced []string // in the latest tick
 }
 
 // NewLocalBlindness returns one for subscriptions that a matcher has compiled.
 func NewLocalBlindness(m *subscribe.Matcher) *LocalBlindness {
-	return &LocalBlindness{Tracker: blind.NewTracker(m), sessions: map[string]*subscribe.Session{}}
+	return &LocalBlindness{Tracker: blind.NewTracker(m), sessions: map[string]*subscribe.Session{}, clocks: map[string]func() float64{}, away: map[string]bool{}}
 }
 
 // Add adds a robot. Its session's SessionConfig.Sight must be Sighted.
 func (l *LocalBlindness) Add(robot string, s *subscribe.Session) { l.sessions[robot] = s }
+
+// SetClock gives a robot arrival times of its own, in s, in place of the times of Send.
+func (l *LocalBlindness) SetClock(robot string, now func() float64) { l.clocks[robot] = now }
+
+// SetAway begins or ends an outage of a robot.
+func (l *LocalBlindness) SetAway(robot string, isAway bool) {
+	l.away[robot] = isAway
+	l.changed = true
+}
+
+// ArrivalAt returns the time in s at which to review a robot.
+func (l *LocalBlindness) ArrivalAt(robot string, now time.Duration) float64 {
+	if clock := l.clocks[robot]; clock != nil {
+		return clock()
+	}
+	return now.Seconds()
+}
 
 // Sighted notes that a robot has changed.
 func (l *LocalBlindness) Sighted(view.Sight) { l.changed = true }
@@ -33,8 +52,8 @@ func (l *LocalBlindness) Sighted(view.Sight) { l.changed = true }
 // Send passes on all messages that are due.
 func (l *LocalBlindness) Send(now time.Duration, send func(conn uint64, m *protocol.Blind)) {
 	if !l.Idle() {
-		for _, s := range l.sessions {
-			s.Review(now.Seconds())
+		for name, s := range l.sessions {
+			s.Review(l.ArrivalAt(name, now))
 		}
 	}
 	l.reviewUnplaced()
@@ -42,7 +61,7 @@ func (l *LocalBlindness) Send(now time.Duration, send func(conn uint64, m *proto
 		l.changed = false
 		all := map[string]*blind.Robot{}
 		for name, s := range l.sessions {
-			r := &blind.Robot{Name: name, Supply: s.Supply(), Unplaced: l.unplaced}
+			r := &blind.Robot{Name: name, Supply: s.Supply(), Unplaced: l.unplaced, Away: l.away[name]}
 			r.Starting = now < blind.Allowance && slices.ContainsFunc(r.Devices, func(d view.Source) bool { return !d.Read })
 			all[name], l.changed = r, l.changed || r.Starting
 		}

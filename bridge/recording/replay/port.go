@@ -72,6 +72,7 @@ type device struct {
 	robot []*player.Device  // all recorded devices of its robot
 	first player.Annotation // until the feed has read one
 
+	described  *player.Device // the latest that a Stepper has played
 	connection *connection
 	annotation player.Annotation // as served; belongs to Run
 

@@ -28,7 +28,7 @@ func Run(env *cmdutil.Env) cmdutil.Command {
 	seeds := &cmdutil.FlagValue[[]uint64]{Parse: experiment.ParseSeeds}
 	teams := &cmdutil.FlagValue[[]int]{Parse: experiment.ParseTeams}
 	return cmdutil.Command{
-		Name: "run", Summary: "run a repeatable experiment on many seeds", Args: "WORLD",
+		Name: "run", Summary: "run a repeatable experiment on many seeds", Args: "WORLD|RECORDING",
 		About: `Simulates a world file, a Player configuration (.cfg) or a bundled world once for
 each seed, as fast as possible, and checks rules on each run. The seed drives noise,
 --wander and --scatter. The same seed and a deterministic controller give the same
@@ -49,6 +49,10 @@ may then be an event loop, which may exit early with status 0.
 process for each run, on free ports, at real speed, and on a virtual display if Xvfb is
 installed. Stage takes its seed from the clock, so no run repeats exactly. --wander,
 --scatter, --team and --fault need the built-in simulator.
+
+A recording (Player, CARMEN, ROS bag or MCAP) can take the place of the world. The
+controller then gets each of its steps, commands move nothing, and the run ends with the
+recording. Rules and measures give the results of query, and restrict no command.
 
 The [[rule]] tables of --config apply too: expect decides the outcome, and a limit
 restricts the controller's commands and --wander.
@@ -73,12 +77,13 @@ that repeats it.`,
 			"callboard worlds export warehouse && callboard run warehouse --wander --duration 5 --config warehouse-rules.toml",
 			`callboard run warehouse --controller 'python3 dock.py' --eventually 'inside("dock")'`,
 			`callboard run cave --player-controller './avoid -p $CALLBOARD_PLAYER_PORT' --each-robot`,
+			`callboard run run.mcap --controller 'python3 dock.py' --never position.stall`,
 		},
 		Flags: []cli.Flag{
 			&cli.GenericFlag{Name: "seeds", Value: seeds, Usage: "`LIST` of seeds and ranges, such as 1-20,42 (default 1)"},
 			&cli.GenericFlag{Name: "team", Value: teams, Usage: "run with each number of robots in `LIST`: the world's first robots,\nthen scattered copies of the first"},
 			cmdutil.Repeated("vary", "run with each value of `NAME=LIST`, for the controller\nand the files (repeatable)"),
-			&cli.GenericFlag{Name: "duration", Value: duration, Usage: "simulated `TIME` of each run (default the world's quit_time, or 60)"},
+			&cli.GenericFlag{Name: "duration", Value: duration, Usage: "simulated `TIME` of each run (default the world's quit_time, or 60;\nall of a recording)"},
 			&cli.GenericFlag{Name: "jobs", Value: jobs, Usage: "do `N` runs at a time (default the number of CPUs; with --stage,\nup to 4 times that)"},
 			&cli.StringFlag{Name: "controller", Usage: "shell `COMMAND` that starts the controller for each run"},
 			&cli.StringFlag{Name: "player-controller", Usage: "shell `COMMAND` that starts a Player program for each run"},
@@ -98,6 +103,8 @@ that repeats it.`,
 			cmdresults.WarmUpFlag(warmUp),
 			cmdutil.Repeated("robot", "limit rules and measures to robots that match `PATTERN` (repeatable)"),
 			cmdutil.Repeated("config", "configuration `FILE` with rules, zones, limits, [proximity] and robot settings (repeatable)"),
+			&cli.StringFlag{Name: "world", Usage: "world or .cfg `FILE`, or bundled world, with the start poses for a recording\nthat has only odometry"},
+			cmdconfig.MsgPathFlag(),
 			&cli.StringFlag{Name: "record", Usage: "keep a recording of every run in `DIR`"},
 			&cli.StringFlag{Name: "record-failures", Usage: "keep a recording of each run that does not pass in `DIR`"},
 			&cli.BoolFlag{Name: "summary", Usage: "print one row for each combination, with confidence intervals"},
@@ -123,6 +130,10 @@ that repeats it.`,
 				return cmdutil.Usagef("--duration must be greater than 0")
 			case timeout.Given && timeout.Value <= 0:
 				return cmdutil.Usagef("--timeout must be greater than 0")
+			}
+			isRecorded := isRecording(args[0])
+			if err := sourceFlags(c, args[0], isRecorded); err != nil {
+				return err
 			}
 			plan := experiment.Config{
 				Seeds: seeds.Or([]uint64{1}), Jobs: jobs.Or(runtime.GOMAXPROCS(0)), Wander: c.Bool("wander"), Scatter: c.Bool("scatter"),
@@ -150,6 +161,9 @@ that repeats it.`,
 			if err := programFlags(c, port.Value, &plan); err != nil {
 				return err
 			}
+			if isRecorded {
+				return runRecording(ctx, env, c, args[0], duration.Value, plan)
+			}
 			if err := stageFlags(c, args[0], &plan); err != nil {
 				return err
 			}
@@ -165,15 +179,15 @@ that repeats it.`,
 			if plan.Duration = lasting(duration, plan.Scenario.World); plan.Duration <= 0 {
 				plan.Duration = time.Minute
 			}
-			if plan.WarmUp >= plan.Duration {
-				return cmdutil.Usagef("--warm-up %g s leaves nothing to measure; expected less than the run's %g s, or a longer --duration", plan.WarmUp.Seconds(), plan.Duration.Seconds())
-			}
 			return runExperiment(ctx, env, c, plan)
 		},
 	}
 }
 
 func runExperiment(ctx context.Context, env *cmdutil.Env, c *cli.Context, plan experiment.Config) error {
+	if plan.WarmUp >= plan.Duration {
+		return cmdutil.Usagef("--warm-up %g s leaves nothing to measure; expected less than the run's %g s, or a longer --duration", plan.WarmUp.Seconds(), plan.Duration.Seconds())
+	}
 	isSingleRun := len(plan.Seeds) == 1
 	unit := "seeds"
 	for _, axis := range plan.Axes() {

@@ -20,7 +20,11 @@ func addCommands(env *cmdutil.Env, c *cli.Context, plan experiment.Config, r *ex
 		}
 		return
 	}
-	r.Repeat = fmt.Sprintf("%s run %s --seeds %d --duration %s", program, cmdutil.ShellPath(c.Args().First()), r.Seed, plan.Duration)
+	r.Repeat = fmt.Sprintf("%s run %s --seeds %d", program, cmdutil.ShellPath(c.Args().First()), r.Seed)
+	if plan.Recording == nil || c.IsSet("duration") {
+		r.Repeat += " --duration " + plan.Duration.String()
+	}
+	r.Repeat += cmdutil.ShellFlag("world", c.String("world"))
 	for _, parameter := range r.Combination {
 		if parameter.Name == experiment.TeamParameter {
 			r.Repeat += cmdutil.ShellFlag("team", parameter.Value)
@@ -43,7 +47,7 @@ func addCommands(env *cmdutil.Env, c *cli.Context, plan experiment.Config, r *ex
 	if plan.Player != nil && plan.Player.Port != 0 {
 		r.Repeat += cmdutil.ShellFlag("player-port", fmt.Sprint(plan.Player.Port))
 	}
-	for _, name := range []string{"config", "never", "eventually", "measure", "robot", "fault"} {
+	for _, name := range []string{"config", "never", "eventually", "measure", "robot", "fault", "msg-path"} {
 		for _, text := range cmdutil.TextsOf(c, name) {
 			r.Repeat += cmdutil.ShellFlag(name, text)
 		}

@@ -89,7 +89,7 @@ func (o *runReport) count(r *experiment.Result) {
 		o.passed++
 		return
 	}
-	o.unrecorded = o.unrecorded || r.Outcome == experiment.Fail && o.plan.RecordFailures == ""
+	o.unrecorded = o.unrecorded || r.Outcome == experiment.Fail && o.plan.RecordFailures == "" && o.plan.Recording == nil
 	if o.flags.Bool("summary") {
 		if o.noted[r.Outcome] {
 			return

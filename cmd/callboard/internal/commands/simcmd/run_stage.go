@@ -98,7 +98,7 @@ func warnOfStage(env *cmdutil.Env, plan *experiment.Config) {
 
 // isDriven reports whether anything drives the robots.
 func isDriven(plan *experiment.Config) bool {
-	if plan.Wander || plan.Controller != "" {
+	if plan.Wander || plan.Controller != "" || plan.Recording != nil {
 		return true
 	}
 	hasPlugIn := func(v *experiment.Variant) bool {

@@ -37,7 +37,7 @@ type Player struct {
 func (t *trial) startController(e *Experiment) (controller, error) {
 	c := lockstep.Config{
 		Command: t.config.Controller, Seed: t.seed, Env: t.config.combination.environment(), Timeout: t.config.Timeout, Output: t.config.Output,
-		Matching: t.config.matching(), World: t.config.Scenario.Name, Interval: t.source.Interval(), Pace: t.source.pacer(),
+		Matching: t.config.matching(), World: t.world(), Interval: t.source.Interval(), Pace: t.source.pacer(),
 		Settings: t.config.Scenario.Robot, Limits: t.config.Scenario.Config.Limits, Stepper: t.source, Sent: t.judge.sent, Share: t.share,
 		Hint: t.config.Hint,
 	}
@@ -51,6 +51,14 @@ func (t *trial) startController(e *Experiment) (controller, error) {
 		}))
 	}
 	return started(lockstep.Start(c))
+}
+
+// world returns the world that a published robot joins.
+func (t *trial) world() string {
+	if p, isPlayback := t.source.(*playback); isPlayback {
+		return p.robots[0].world
+	}
+	return t.config.Scenario.Name
 }
 
 // started keeps the nil pointer of a failed start out of the interface.

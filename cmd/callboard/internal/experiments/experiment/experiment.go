@@ -1,4 +1,4 @@
-// Package experiment runs a simulated world once for each seed and combination of parameters,
+// Package experiment runs a simulated world or a recording once for each seed and combination of parameters,
 // and judges the runs. Each run is a trial on one goroutine, so its result does not depend on scheduling.
 package experiment
 
@@ -25,20 +25,21 @@ import (
 
 // Config describes a sweep.
 type Config struct {
-	Scenario *scenario.Scenario // with a world
-	Plan     *simdriver.Plan    // of a Player configuration for that world; default none
-	Variants []*Variant         // one fits each combination, and replaces Scenario, Plan and Layout in its trials; default those
-	Stage    *stage.Launcher    // if set, the trials run on real Stage
-	Layout   *stage.Layout      // of the Player configuration, with Stage
-	Seeds    []uint64
-	Teams    []int // numbers of robots, ascending; default the world as it is
-	Vary     []Variable
-	Duration time.Duration // simulated; rounded up to whole steps
-	Jobs     int           // trials at a time; default 1
-	Realtime bool          // the wall clock paces the world
-	Wander   bool          // robots without commands drive about
-	Scatter  bool          // start poses are random
-	Faults   []fault.Fault // each must match a device
+	Scenario  *scenario.Scenario // with a world, unless there is a Recording
+	Recording *Recording         // if set, the trials play it instead of simulating
+	Plan      *simdriver.Plan    // of a Player configuration for that world; default none
+	Variants  []*Variant         // one fits each combination, and replaces Scenario, Plan and Layout in its trials; default those
+	Stage     *stage.Launcher    // if set, the trials run on real Stage
+	Layout    *stage.Layout      // of the Player configuration, with Stage
+	Seeds     []uint64
+	Teams     []int // numbers of robots, ascending; default the world as it is
+	Vary      []Variable
+	Duration  time.Duration // simulated; rounded up to whole steps
+	Jobs      int           // trials at a time; default 1
+	Realtime  bool          // the wall clock paces the world
+	Wander    bool          // robots without commands drive about
+	Scatter   bool          // start poses are random
+	Faults    []fault.Fault // each must match a device
 
 	Controller string        // a shell command line; default none
 	Player     *Player       // set if Controller is a Player program
@@ -68,7 +69,9 @@ type Measure = judge.Measure
 
 func (c *Config) matching() subscribe.Config {
 	m := c.Scenario.Matching()
-	m.Proximity.Arrival = false // all robots share the simulated clock
+	if c.Recording == nil {
+		m.Proximity.Arrival = false // all robots share the simulated clock
+	}
 	return m
 }
 
@@ -92,11 +95,18 @@ type Experiment struct {
 	beside   []server.Driver // on each port of a Player program
 	steps    int64           // of one trial
 
+	recordedVerdict *recordedVerdict // nil without Config.Recording
+
 	stepped stepCounter
 }
 
+const robotFlagWarning = "--robot does not apply to the rules of --config; set robots in each rule"
+
 // newExperiment validates c for a number of robots; 0 leaves the world as it is.
 func newExperiment(c Config, team int) (*Experiment, error) {
+	if c.Recording != nil {
+		return newRecordedExperiment(c)
+	}
 	var copies int
 	c.world, copies = withTeam(c.Scenario.World, team)
 	world, err := sim.New(sim.Config{World: c.world})
@@ -135,7 +145,7 @@ func newExperiment(c Config, team int) (*Experiment, error) {
 	floor.Starts = floor.Starts[:len(floor.Starts)-copies] // each trial places the copies
 	e.warnings = append(e.warnings, setupWarnings(&c, floor, allRobots)...)
 	if len(c.Robots) > 0 && c.hasRuleForAllRobots() {
-		e.warnings = append(e.warnings, "--robot does not apply to the rules of --config; set robots in each rule")
+		e.warnings = append(e.warnings, robotFlagWarning)
 	}
 	if q, err := compile(&c); err != nil {
 		return nil, err
@@ -181,6 +191,9 @@ func (e *Experiment) runSeed(ctx context.Context, seed uint64) Result {
 
 // worldWarnings returns the warnings of the world file, with which those of each result start.
 func (e *Experiment) worldWarnings() (all []string) {
+	if e.config.Recording != nil {
+		return nil
+	}
 	for _, warning := range e.config.Scenario.World.Warnings {
 		warning.Warning = false // leaves out the word
 		all = append(all, warning.Error())

@@ -231,8 +231,12 @@ var behaviours = map[string]func(){
 		c.velocity(0, 0)
 		c.idle()
 	},
-	"doze":        dozingProgram,
-	"doze-native": dozingController,
+	"trace":        tracingController,
+	"wait":         waitingController,
+	"publish":      publishingController,
+	"trace-player": tracingProgram,
+	"doze":         dozingProgram,
+	"doze-native":  dozingController,
 	"push": func() {
 		c := ownRobot()
 		c.request(server0, player.PlayerDatamode, &iface.DeviceDatamodeReq{Mode: player.Push})

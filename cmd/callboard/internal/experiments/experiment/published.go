@@ -6,25 +6,29 @@ import (
 	"time"
 
 	"callboard/bridge/recording"
-	"callboard/cmd/callboard/internal/experiments/lockstep"
 	"callboard/player"
 	"callboard/subscribe"
 )
 
-// mayPublish reports whether robots may join a trial.
-func (c *Config) mayPublish() bool { return c.Controller != "" && c.Player == nil }
+// mayPublish reports whether robots may join those that a trial judges.
+func (c *Config) mayPublish() bool {
+	return c.Controller != "" && c.Player == nil && c.Recording == nil
+}
 
 // deliverPublished passes on what the controller has published since the last step. Those readings
 // precede the next step's own and share its time, so a query's ticks see them as the trial's do.
 func (t *trial) deliverPublished() {
-	controller, ok := t.controller.(*lockstep.Controller)
-	if !ok {
+	controller := t.client()
+	if controller == nil {
 		return
 	}
 	arrival := t.stepEnd()
 	now := float64(arrival) / 1e6
 	for _, p := range controller.DeliverPublished(now) {
 		d := p.Device
+		if played, isPlayback := t.source.(*playback); isPlayback {
+			played.replace(d)
+		}
 		if p.NewRobot {
 			t.published = append(t.published, d.Robot)
 			t.recordAt(arrival, d, recording.Record{Kind: recording.Up, Devices: []*player.Device{d}, Header: player.Header{Timestamp: now}})

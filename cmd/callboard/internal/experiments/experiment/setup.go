@@ -25,14 +25,18 @@ func patternWarnings(c *Config, robots []string) []string {
 }
 
 func patternFacts(c *Config, robots []string) setup.Facts {
-	facts := setup.Facts{Config: c.Scenario.Config, Robots: robots}
+	return setup.Facts{Config: c.Scenario.Config, Robots: robots, Conditions: c.Conditions()}
+}
+
+// Conditions returns the expressions of Rules and Measures, labelled with their flags.
+func (c *Config) Conditions() (all []setup.Condition) {
 	for _, rule := range c.Rules {
-		facts.Conditions = append(facts.Conditions, setup.Condition{Label: "--" + string(rule.Expect), Text: rule.When})
+		all = append(all, setup.Condition{Label: "--" + string(rule.Expect), Text: rule.When})
 	}
 	for _, measure := range c.Measures {
-		facts.Conditions = append(facts.Conditions, setup.Condition{Label: "--measure " + measure.Name, Text: measure.Expression})
+		all = append(all, setup.Condition{Label: "--measure " + measure.Name, Text: measure.Expression})
 	}
-	return facts
+	return all
 }
 
 // warningTexts words warnings for a caller that adds "warning".

@@ -8,7 +8,7 @@ import (
 	"callboard/sim/simdriver"
 )
 
-// source is the simulator of a trial: the built-in one, or real Stage.
+// source gives a trial its readings: the built-in simulator, real Stage, or a recording.
 type source interface {
 	lockstep.Stepper
 	Interval() time.Duration
@@ -41,5 +41,18 @@ func seconds(d time.Duration) float64 { return float64(d.Microseconds()) / 1e6 }
 // now returns the simulated time in s.
 func (t *trial) now() float64 { return seconds(t.source.Time()) }
 
-// stepEnd returns the simulated time in µs after the next step.
-func (t *trial) stepEnd() int64 { return (t.source.Time() + t.source.Interval()).Microseconds() }
+// stamp returns the timestamp of the latest step, in s.
+func (t *trial) stamp() float64 {
+	if p, isPlayback := t.source.(*playback); isPlayback {
+		return p.Clock()
+	}
+	return t.now()
+}
+
+// stepEnd returns the timestamp of the next step, in µs.
+func (t *trial) stepEnd() int64 {
+	if p, isPlayback := t.source.(*playback); isPlayback {
+		return durationOf(p.nextStamp()).Microseconds()
+	}
+	return (t.source.Time() + t.source.Interval()).Microseconds()
+}

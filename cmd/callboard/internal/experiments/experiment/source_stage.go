@@ -95,6 +95,14 @@ func newBaseOdometer(base *player.Device) *baseOdometer {
 	return o
 }
 
+// arrive takes any reading of the robot.
+func (o *baseOdometer) arrive(r player.Reading) {
+	if r.Device.Addr == o.addr {
+		o.views.Changed(r.Device)
+		o.views.Arrive(r)
+	}
+}
+
 // measuring passes the readings of each base to its odometer, and all to the next receiver, if there is one.
 type measuring struct {
 	bases []*baseOdometer
@@ -104,10 +112,7 @@ type measuring struct {
 func (m measuring) Changed(robot int, d *player.Device) { m.next.Changed(robot, d) }
 
 func (m measuring) Arrive(robot int, r player.Reading) {
-	if base := m.bases[robot]; r.Device.Addr == base.addr {
-		base.views.Changed(r.Device)
-		base.views.Arrive(r)
-	}
+	m.bases[robot].arrive(r)
 	if m.next != nil {
 		m.next.Arrive(robot, r)
 	}

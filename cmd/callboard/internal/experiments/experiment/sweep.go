@@ -80,6 +80,9 @@ func (s *Sweep) prepareVariant(variant *Variant, store *folder.Store) (*Experime
 	if err != nil {
 		return nil, err
 	}
+	if s.config.Recording != nil {
+		return e, nil
+	}
 	if e.clips, err = clips.New(variant.Scenario, store); err != nil {
 		return nil, err
 	}

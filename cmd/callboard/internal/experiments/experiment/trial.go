@@ -50,7 +50,7 @@ func (e *Experiment) runTrial(ctx context.Context, seed uint64, record bool, w *
 		if err == nil {
 			err = t.checkSelection(&r)
 		}
-		now = t.now()
+		now = t.stamp()
 		if t.controller != nil {
 			r.Warnings = append(r.Warnings, t.controllerWarnings()...)
 		}
@@ -59,7 +59,7 @@ func (e *Experiment) runTrial(ctx context.Context, seed uint64, record bool, w *
 		}
 		driven := t.source.odometer()
 		driven.report(&r, t.config.Robots, err == nil && len(t.config.Rules)+len(t.judge.rules) > 0)
-		verdict := t.judge.verdict(now)
+		verdict := t.verdict(e, &r, now)
 		if t.judge.query != nil {
 			r.Warnings = append(r.Warnings, t.judge.query.GuessWarnings(t.judge.robots)...)
 		}
@@ -80,6 +80,9 @@ func (e *Experiment) runTrial(ctx context.Context, seed uint64, record bool, w *
 		r.abort(err)
 		r.Time = &now
 	}
+	if t.config.Recording != nil && r.Rule != "" {
+		r.Recording = t.config.Recording.Name()
+	}
 	if t.clips != nil {
 		r.Clips, r.LostClips = t.clips.End()
 	}
@@ -93,6 +96,9 @@ func (e *Experiment) runTrial(ctx context.Context, seed uint64, record bool, w *
 }
 
 func (t *trial) prepare(ctx context.Context, e *Experiment, record bool) (err error) {
+	if e.recordedVerdict != nil {
+		return t.preparePlayback(ctx, e)
+	}
 	if err := t.config.Scenario.World.MissingObstacles.First(); err != nil {
 		return fmt.Errorf("the world is incomplete, so collisions would go unnoticed: %w", err)
 	}
@@ -140,8 +146,7 @@ func (t *trial) run(ctx context.Context, e *Experiment) (err error) {
 			return err
 		}
 		t.judge.settle(t.now())
-		t.steps++
-		e.stepped.Add(1)
+		t.countStep(e)
 		if err = cmp.Or(t.err, ctx.Err()); err != nil {
 			break
 		}
@@ -180,7 +185,7 @@ func (t *trial) devices(robot int) []*player.Device {
 // would. It returns the same pointer until a device changes.
 func annotator(s *scenario.Scenario, robot string, devices []*player.Device) func(*player.Device) *player.Device {
 	if r := s.Robot(robot); r.Origin == nil && r.Base == "" && r.PoseSource == "" && len(r.Devices) == 0 {
-		return func(d *player.Device) *player.Device { return d }
+		return unchanged
 	}
 	latest := map[player.Addr][2]*player.Device{} // as simulated, and annotated
 	return func(d *player.Device) *player.Device {
@@ -190,6 +195,8 @@ func annotator(s *scenario.Scenario, robot string, devices []*player.Device) fun
 		return latest[d.Addr][1]
 	}
 }
+
+func unchanged(d *player.Device) *player.Device { return d }
 
 // Changed implements simdriver.Receiver.
 func (t *trial) Changed(robot int, d *player.Device) {

@@ -106,8 +106,10 @@ func (w *warnings) list() []string {
 	if w.omitted > 0 {
 		all = append(all, fmt.Sprintf("%d more are not shown; --json without --summary or --per-robot lists the warnings of each run", w.omitted))
 	}
-	all = append(all, w.idleSeeds()...)
-	all = append(all, w.idleVariables()...)
+	if w.config.Recording == nil { // nothing changes its readings
+		all = append(all, w.idleSeeds()...)
+		all = append(all, w.idleVariables()...)
+	}
 	for _, m := range w.config.Measures {
 		if len(w.combinations) > 0 && !w.hadValue[m.Name] {
 			all = append(all, NoValueWarning(m.Name))

@@ -95,6 +95,7 @@ type robot struct {
 	devices   []*player.Device
 	session   *subscribe.Session
 	shared    bool                // see Config.Share
+	isAway    bool                // in a recorded outage
 	published bool                // it is not simulated, so it takes no commands
 	latest    map[player.Addr]any // the last payload of each published device
 }
@@ -174,12 +175,12 @@ func open(cfg Config) (*Controller, error) {
 	c.motion.Settings = cfg.Settings
 	c.publishing = hosting.Local{Robots: &c.motion, World: cfg.World, Memory: cfg.Limits.Memory}
 	for i, name := range cfg.Stepper.Robots() {
-		r := c.addRobot(name, cfg.World, cfg.Stepper.Devices(i))
+		r := c.addRobot(name, cfg.worldOf(name), cfg.Stepper.Devices(i))
 		var settings config.Robot
 		if cfg.Settings != nil {
 			settings = cfg.Settings(name)
 		}
-		c.motion.Add(name, settings, r.devices, func(h player.Header, body any) (any, bool) {
+		c.motion.Add(name, settings, served(r.devices), func(h player.Header, body any) (any, bool) {
 			if moves, relevant := robots.MovesBase(h.Addr, body); relevant {
 				r.session.Commanded(moves)
 			}
@@ -198,9 +199,9 @@ func open(cfg Config) (*Controller, error) {
 // addRobot starts the session of a robot.
 func (c *Controller) addRobot(name, world string, devices []*player.Device) *robot {
 	r := &robot{name: name, world: world, devices: devices}
-	r.session = c.offline.NewSession(subscribe.SessionConfig{
+	r.session = c.offline.NewSession(c.timed(subscribe.SessionConfig{
 		Robot: name, World: world, Initial: true, Pack: true, Emit: c.notify, Failed: c.failed, Sight: c.blind.Sighted, Arrival: c.stepEnd,
-	})
+	}))
 	c.blind.Add(name, r.session)
 	r.shared = c.config.Share != nil && c.config.Share(name, slices.Clone(devices), r.session)
 	if !r.shared {
@@ -230,7 +231,7 @@ func (c *Controller) Changed(d *player.Device) {
 	if r == nil {
 		return
 	}
-	if !r.shared {
+	if !r.shared && !r.isAway {
 		r.session.Changed(d)
 	}
 	if i := slices.IndexFunc(r.devices, func(old *player.Device) bool { return old.Addr == d.Addr }); i >= 0 {
@@ -288,7 +289,7 @@ func (c *Controller) Stepped(now float64, last bool) {
 	c.notePausedGoals()
 	c.motion.Advance(c.now)
 	c.refusals.advance(now, last)
-	c.stepped.Op, c.stepped.Time, c.stepped.Done = protocol.OpStepped, now, last
+	c.stepped.Op, c.stepped.Time, c.stepped.Done = protocol.OpStepped, c.config.stampOf(now), last
 	if c.stepper != nil { // a paced world may have started earlier, but the first step is number 1
 		c.stepped.Step++
 	}

@@ -92,7 +92,7 @@ func (l *link) receive() bool {
 	now := time.Now()
 	slept := len(l.held) > 0 && !l.commanded.IsZero() && now.Sub(l.commanded) >= sleepTime
 	if slept && l.config.Pace == nil {
-		l.note(l.program, "slept", fmt.Sprintf("%s paused after a command at %.6g s; no simulated time passes while a program sleeps, unless you use --realtime", l.program.name, l.now()))
+		l.note(l.program, "slept", fmt.Sprintf("%s paused after a command at %.13g s; no simulated time passes while a program sleeps, unless you use --realtime", l.program.name, l.now()))
 	}
 	l.program.heard, l.current = now, l
 	rest := l.in
@@ -163,7 +163,7 @@ func (l *link) write(b []byte) {
 		_, err = l.socket.Write(b)
 	}
 	if errors.Is(err, os.ErrDeadlineExceeded) && l.failure == nil {
-		message := fmt.Sprintf("%s hung at %.6g s: it did not read its data for %v", l.program.name, l.now(), l.config.Timeout)
+		message := fmt.Sprintf("%s hung at %.13g s: it did not read its data for %v", l.program.name, l.now(), l.config.Timeout)
 		l.failure = &Failure{Timeout: true, Message: message, Stderr: l.program.process.stop()}
 	}
 }

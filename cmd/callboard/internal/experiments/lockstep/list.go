@@ -16,7 +16,7 @@ func (c *Controller) list(what string) any {
 		all := []node.Robot{}
 		for _, r := range c.robots {
 			listed := robots.Robot{
-				Robot: r.name, World: r.world, Simulated: !r.published, Published: r.published, State: protocol.RobotUp, Devices: robots.ListDevices(r.devices),
+				Robot: r.name, World: r.world, Simulated: !r.published, Published: r.published, State: r.state(), Devices: robots.ListDevices(r.devices),
 			}
 			if !r.published {
 				listed.Hold = c.motion.Held(r.name)

@@ -25,7 +25,7 @@ func (p *Programs) note(g *program, kind, text string) {
 // unrepeatable notes that the result may depend on timing. That of a paced run always does.
 func (p *Programs) unrepeatable(g *program, why string) {
 	if !p.over && p.config.Pace == nil {
-		p.note(g, why, fmt.Sprintf("the run may not be repeatable: at %.6g s, %s %s", p.now(), g.name, why))
+		p.note(g, why, fmt.Sprintf("the run may not be repeatable: at %.13g s, %s %s", p.now(), g.name, why))
 	}
 }
 

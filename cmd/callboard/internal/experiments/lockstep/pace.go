@@ -22,6 +22,9 @@ type Pace struct {
 // NewPace returns the schedule of a world whose steps last interval.
 func NewPace(interval time.Duration) *Pace { return &Pace{interval: interval} }
 
+// SetInterval changes the length of the steps that Stepped schedules from now on.
+func (p *Pace) SetInterval(interval time.Duration) { p.interval = interval }
+
 // Stepped schedules the next step. A late world does not catch up in a burst, which would
 // leave a controller no time to react.
 func (p *Pace) Stepped(now time.Time) {

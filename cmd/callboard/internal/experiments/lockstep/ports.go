@@ -23,6 +23,7 @@ type Port struct {
 	Number  int           // orders the ports, and gives their distances
 	Driver  server.Driver // opens and publishes the devices; it must be server.Capable
 	Devices []PortDevice
+	Beside  []server.Driver // on this port only
 	// Apply is Stepper.Handle for a device of this port.
 	Apply func(h player.Header, body any) (answer any, ok bool)
 }
@@ -41,6 +42,7 @@ type port struct {
 	server.Driver
 	run     *Programs
 	handle  func(h player.Header, body any) (answer any, ok bool) // Port.Apply
+	beside  []server.Driver
 	server  *server.Server
 	number  int // as planned
 	devices map[player.Addr]*device
@@ -98,7 +100,7 @@ func (p *Programs) openPorts() error {
 				g = p.programs[0]
 			}
 			if g.ports++; port.server == nil {
-				drivers := append([]server.Driver{port}, p.config.Beside...)
+				drivers := slices.Concat([]server.Driver{port}, port.beside, p.config.Beside)
 				if port.server, err = server.New(server.Config{Listener: listener, Drivers: drivers, Clock: p.now, Layouts: p.config.Layouts}); err != nil {
 					return err
 				}
@@ -115,10 +117,11 @@ func (p *Programs) newPorts() (ports []*port) {
 	owned := make([][]*player.Device, len(stepper.Robots())) // by robot; the base is first
 	routes := make([]map[player.Addr]*device, len(owned))
 	for i := range owned {
-		owned[i], routes[i] = stepper.Devices(i)[:1], map[player.Addr]*device{}
+		owned[i] = stepper.Devices(i)[:1]
+		routes[i] = map[player.Addr]*device{}
 	}
 	for _, plan := range p.config.Ports {
-		port := &port{Driver: plan.Driver, run: p, handle: plan.Apply, number: plan.Number, devices: map[player.Addr]*device{}}
+		port := &port{Driver: plan.Driver, run: p, handle: plan.Apply, beside: plan.Beside, number: plan.Number, devices: map[player.Addr]*device{}}
 		for _, served := range plan.Devices {
 			robot := served.Robot
 			d := &device{port: port, addr: served.Addr, robot: robot}
@@ -129,7 +132,10 @@ func (p *Programs) newPorts() (ports []*port) {
 			if d.model = stepper.Robots()[robot]; !robots.Movable(d.addr.Interf) {
 				continue
 			}
-			if d.owned.Interf = d.addr.Interf; !served.IsBase {
+			if served.IsBase {
+				d.owned = bare(owned[robot][0].Addr)
+			} else {
+				d.owned.Interf = d.addr.Interf
 				for slices.ContainsFunc(owned[robot], func(o *player.Device) bool { return bare(o.Addr) == d.owned }) {
 					d.owned.Index++
 				}

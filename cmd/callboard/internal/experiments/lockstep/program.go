@@ -105,7 +105,7 @@ func (p *Programs) learn(g *program) {
 		p.unrepeatable(g, "uses push mode, so the world ran in real time; use pull mode")
 	case len(g.links) == 0:
 		g.absent = true
-		p.note(g, "disconnected", fmt.Sprintf("%s disconnected at %.6g s; the run continued without it", g.name, p.now()))
+		p.note(g, "disconnected", fmt.Sprintf("%s disconnected at %.13g s; the run continued without it", g.name, p.now()))
 	case g.readers > 0 && waiting > g.readers:
 		p.unrepeatable(g, "began to read in another thread or process")
 		g.readers = waiting
@@ -132,7 +132,7 @@ func (p *Programs) exited(g *program) {
 	case p.over:
 		message += " after the last step"
 	default:
-		message += fmt.Sprintf(" at %.6g s", p.now())
+		message += fmt.Sprintf(" at %.13g s", p.now())
 	}
 	switch {
 	case !state.Success():
@@ -152,7 +152,7 @@ func (g *program) hung(limit time.Duration, now float64) error {
 	case !g.opened:
 		message = fmt.Sprintf("%s connected but opened no device within %v; %s", g.name, limit, readHint)
 	default:
-		message = fmt.Sprintf("%s hung at %.6g s: it did not wait for data for %v; %s", g.name, now, limit, readHint)
+		message = fmt.Sprintf("%s hung at %.13g s: it did not wait for data for %v; %s", g.name, now, limit, readHint)
 	}
 	return &Failure{Timeout: true, Message: message, Stderr: g.process.stop()}
 }

@@ -73,7 +73,7 @@ func (c *Controller) advertise(r *robot) {
 		in.Devices = append(in.Devices, d.Addr.String())
 	}
 	c.input(nil, in)
-	c.input(nil, &api.RobotState{Robot: r.name, State: protocol.RobotUp})
+	c.input(nil, &api.RobotState{Robot: r.name, State: r.state()})
 }
 
 // input steps the overlay until it has no more work. from is the client that caused in, if any.

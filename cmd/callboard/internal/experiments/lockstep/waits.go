@@ -135,8 +135,11 @@ func (w world) Read(robot string, x *subscribe.Reader) (subscribe.Present, error
 	if r == nil {
 		return subscribe.Present{}, problem(protocol.NotFound, "no robot is named "+strconv.Quote(robot)+" here")
 	}
+	if r.isAway {
+		return subscribe.Present{Lack: condition.Lack{Cause: condition.Away}}, nil
+	}
 	if w.now > 0 {
-		r.session.Review(w.now.Seconds())
+		r.session.Review(w.blind.ArrivalAt(robot, w.now))
 	}
 	present := r.session.Read(x)
 	isStarting := present.Lack.Cause == condition.NoReading && w.Elapsed() < blind.Allowance
