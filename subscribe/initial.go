@@ -68,7 +68,7 @@ func (s *Session) prime(e *entry, devices []*player.Device, due map[*player.Devi
 	for _, d := range devices {
 		a, truth := s.retest(e, s.eval.robot.Last(d.Addr))
 		switch {
-		case a == nil, s.mixesSteps(e.sub):
+		case a == nil, s.mixesSteps(e.sub), e.sub.Spec.Initial && s.hasExpired(a.Name):
 		case !e.sub.stateful():
 			report(a, truth)
 		case truth:

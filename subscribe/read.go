@@ -48,8 +48,8 @@ func (x *Reader) Cost() int { return x.sub.Cost() }
 // Warnings lists the likely mistakes in the expressions.
 func (x *Reader) Warnings() []string { return x.sub.Warnings() }
 
-// Subscription returns a subscription whose first state has the values, and is blind if one lacks an
-// input. It returns nil if Session.Read can do without: only subscriptions start ticks and open topics.
+// Subscription returns a subscription whose first match has the values, unless that is a blind
+// state. It returns nil if Session.Read can do without: only subscriptions start ticks and open topics.
 func (x *Reader) Subscription() *protocol.Subscription {
 	if !x.sub.UsesProximity() && len(x.sub.Topics()) == 0 {
 		return nil
@@ -58,11 +58,17 @@ func (x *Reader) Subscription() *protocol.Subscription {
 	for _, name := range sorting.Keys(x.sub.Spec.Select) {
 		elements = append(elements, "len([("+x.sub.Spec.Select[name]+"\n)])") // the newline ends a comment
 	}
-	return &protocol.Subscription{Condition: strings.Join(elements, " + ") + " < 0", Trigger: protocol.TriggerChange, Select: x.sub.Spec.Select}
+	spec := &protocol.Subscription{Condition: strings.Join(elements, " + "), Select: x.sub.Spec.Select, Initial: true}
+	if x.sub.UsesProximity() { // a true condition could match although another robot is unplaced
+		spec.Condition += " < 0"
+		spec.Trigger = protocol.TriggerChange
+	} else {
+		spec.Condition += " >= 0"
+	}
+	return spec
 }
 
-// Read evaluates a reader that needs no subscription. It changes nothing. Without expressions, it
-// returns the robot's time, and a lack if no device is current.
+// Read evaluates a reader that needs no subscription. It changes nothing.
 func (s *Session) Read(x *Reader) Present {
 	devices := s.eval.robot.Reporting()
 	if len(devices) == 0 {
@@ -73,9 +79,6 @@ func (s *Session) Read(x *Reader) Present {
 	}
 	s.eval.see(s.eval.robot.Last(devices[len(devices)-1].Addr))
 	sight := s.presentSight()
-	if len(x.sub.selected) == 0 {
-		return s.readClock(sight)
-	}
 	var present Present
 	var kinds view.Kinds
 	values := []byte{'{'}
@@ -108,23 +111,26 @@ func (s *Session) presentSight() view.Sight {
 	sight.Devices = slices.Clone(sight.Devices)
 	for i := range sight.Devices {
 		d := &sight.Devices[i]
-		in := s.Inputs().Find(d.Name)
-		if in == nil {
-			continue
-		}
-		fault, isFaulty := s.feed.health.PresentFault(in)
-		d.Silent = d.Silent || isFaulty && fault == input.Silent && !s.eval.isParked(in)
+		fault, isFaulty := s.presentFault(d.Name)
+		d.Silent = d.Silent || isFaulty && fault == input.Silent
 		d.Stale = isFaulty && fault == input.Stale
 	}
 	return sight
 }
 
-func (s *Session) readClock(sight view.Sight) Present {
-	if !slices.ContainsFunc(sight.Devices, func(d view.Source) bool { return d.Read && !d.Silent && !d.Stale }) {
-		return Present{Lack: condition.Lack{Cause: condition.Silent}}
+// presentFault returns why a device's latest reading is outdated. The Env must have a reading.
+func (s *Session) presentFault(device string) (fault input.Fault, isFaulty bool) {
+	in := s.Inputs().Find(device)
+	if in == nil {
+		return fault, false
 	}
-	now, _ := s.Clock()
-	return Present{Time: now}
+	fault, isFaulty = s.feed.health.PresentFault(in)
+	return fault, isFaulty && !(fault == input.Silent && s.eval.isParked(in))
+}
+
+func (s *Session) hasExpired(device string) bool {
+	_, isFaulty := s.presentFault(device)
+	return isFaulty
 }
 
 // seeLatest gives the Env the newest reading of a device that an expression needs, or else the robot's newest.

@@ -3,6 +3,7 @@ package clientapi
 import (
 	"context"
 
+	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 )
 
@@ -19,17 +20,10 @@ type ReadBroker interface {
 	// Read fails with a NeedsSubscription if only a subscription can supply the values.
 	Read(ctx context.Context, grant Grant, m protocol.Read) (protocol.ReadResult, error)
 	// RobotClock fails with not_found for a robot that no broker knows.
-	RobotClock(ctx context.Context, robot string) (RobotClock, error)
+	RobotClock(ctx context.Context, robot string) (subscribe.RobotClock, error)
 }
 
-// NeedsSubscription is an error of Read. The subscription's first state has the values, unless it is blind.
+// NeedsSubscription is an error of Read. The subscription's first match has the values, unless it is a blind state.
 type NeedsSubscription struct{ protocol.Subscription }
 
 func (*NeedsSubscription) Error() string { return "the expressions need a subscription" }
-
-// RobotClock is how a robot's time stands.
-type RobotClock struct {
-	Time    float64 `json:"time"`     // s
-	IsKnown bool    `json:"known"`    // the robot is sending, or known to be paused
-	HasRead bool    `json:"has_read"` // its broker has had a reading of it
-}

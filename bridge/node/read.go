@@ -8,6 +8,7 @@ import (
 
 	"callboard/bridge/clientapi"
 	"callboard/bridge/node/internal/peers"
+	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 )
 
@@ -43,7 +44,7 @@ func (n *Node) Read(ctx context.Context, grant clientapi.Grant, m protocol.Read)
 }
 
 // RobotClock implements clientapi.ReadBroker.
-func (n *Node) RobotClock(ctx context.Context, robot string) (clock clientapi.RobotClock, err error) {
+func (n *Node) RobotClock(ctx context.Context, robot string) (clock subscribe.RobotClock, err error) {
 	if !n.peers.IsLinked() || n.peers.Reads(robot) {
 		return n.robots.Clock(robot)
 	}

@@ -29,9 +29,9 @@ type driven struct {
 
 func (d *driven) isEmpty() bool { return len(d.running)+len(d.sought) == 0 }
 
-// resume takes the robots that an earlier connection has reported. A search finds any beyond maxSought.
+// resume takes the robots that an earlier connection has reported.
 func (d *driven) resume(now time.Time, robots []string) {
-	for _, robot := range robots[:min(len(robots), maxSought)] {
+	for _, robot := range robots {
 		d.confirm(robot, now)
 	}
 	d.hasChanged = false

@@ -2,7 +2,7 @@ package push
 
 import (
 	"context"
-	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -48,7 +48,16 @@ func (s *session) beginLease(m protocol.Hello) {
 	}
 	l.isNamed = true
 	l.program = m.Lease + " " + s.grant.Token // so that no other token can renew it
-	robots := slices.DeleteFunc(m.Driving, func(robot string) bool { return !s.grant.Allows(robot) })
+	var robots []string
+	for _, entry := range m.Driving[:min(len(m.Driving), maxSought)] { // a search finds any further robots
+		switch robot, reason, isInterrupted := strings.Cut(entry, " "); {
+		case !s.grant.Allows(robot):
+		case isInterrupted:
+			s.openWaits().Interrupt(protocol.Interrupted{Robot: robot, Reason: reason})
+		default:
+			robots = append(robots, robot)
+		}
+	}
 	s.updateLease(time.Time{}, func(d *driven) { d.resume(time.Now(), robots) })
 }
 
@@ -212,11 +221,27 @@ func (s *session) sendNews(all []protocol.Interrupted) {
 	s.sendDriving()
 }
 
-// sendDriving lists the program's robots, if those have changed. It requires lease.mu.
+// sendDriving lists the program's robots, if those have changed, and the interruptions that its next
+// wait must raise. It requires lease.mu.
 func (s *session) sendDriving() {
-	if robots, hasChanged := s.lease.driven.takeChange(); hasChanged && s.lease.isNamed {
-		s.outbox.Send(&protocol.Driving{Robots: robots})
+	robots, hasChanged := s.lease.driven.takeChange()
+	if !hasChanged || !s.lease.isNamed {
+		return
 	}
+	if set := s.waits.Load(); set != nil {
+		for _, i := range set.Unraised() {
+			robots = append(robots, i.Robot+" "+i.Reason)
+		}
+	}
+	s.outbox.Send(&protocol.Driving{Robots: robots})
+}
+
+// repeatDriving follows the end of an interruption.
+func (s *session) repeatDriving() {
+	s.updateLease(time.Time{}, func(d *driven) {
+		d.hasChanged = true
+		s.sendDriving()
+	})
 }
 
 // outlastsConnection reports whether the program of an ended connection may renew its lease on another.

@@ -42,6 +42,7 @@ func (s *session) openWaits() *waits.Set {
 	config := waits.Config{
 		Broker: s.server.config.Broker, Grant: *s.grant, Remote: s.remoteAddr,
 		Reconnect: func(reason string) { s.outbox.Close(protocol.Unavailable, reason) },
+		Settled:   s.repeatDriving,
 		BrokerID:  s.server.config.ID, Go: s.server.running.Go, IsDriving: s.lease.isDriving, Waiting: s.lease.hurry,
 	}
 	if s.server.lockstep != nil {

@@ -83,15 +83,12 @@ func (r *robot) read(x *subscribe.Reader) subscribe.Present {
 func (r *robot) hasRead() bool { return r.matching.Stats().Readings > 0 }
 
 // Clock returns how a robot's time stands.
-func (r *Robots) Clock(robot string) (clientapi.RobotClock, error) {
+func (r *Robots) Clock(robot string) (subscribe.RobotClock, error) {
 	one := r.find(robot)
 	if one == nil {
-		return clientapi.RobotClock{}, noRobot(robot)
+		return subscribe.RobotClock{}, noRobot(robot)
 	}
-	x, problem := r.config.Matcher.NewReader(nil, nil)
-	if problem != nil {
-		return clientapi.RobotClock{}, problem
-	}
-	present := one.read(x)
-	return clientapi.RobotClock{Time: present.Time, IsKnown: present.Lack.Cause == "", HasRead: one.hasRead()}, nil
+	one.session.testing.Lock()
+	defer one.session.testing.Unlock()
+	return one.matching.RobotClock(), nil
 }

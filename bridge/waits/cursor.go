@@ -13,10 +13,9 @@ type cursor struct {
 	Num     map[string]uint64 `json:"num"`             // by source, the last number that the client has been given
 	Terms   map[string]uint64 `json:"terms,omitempty"` // by the ID of a pair, the highest in which it has served the wait
 
-	Elapsed float64  `json:"elapsed,omitempty"` // s of the timeout, as far as the robot's clock was seen
-	Robot   string   `json:"robot,omitempty"`   // whose clock that is
-	Time    *float64 `json:"time,omitempty"`    // s, its last known value
-	HadTime bool     `json:"had_time,omitempty"`
+	Seen    protocol.Versions `json:"seen"`               // of robot events
+	HasRead map[string]bool   `json:"has_read,omitempty"` // the named robots that are known to have sent a reading
+	Clock   clock             `json:"clock"`
 }
 
 func (c *cursor) text() string {
@@ -31,9 +30,10 @@ func parseCursor(text string) (c cursor, err error) {
 			return c, fail(protocol.BadMessage, "`cursor`: expected that of the wait's last reply")
 		}
 	}
-	if c.Num == nil {
-		c.Num = map[string]uint64{}
-	}
+	c.Num = orEmpty(c.Num)
+	c.Terms = orEmpty(c.Terms)
+	c.Seen = orEmpty(c.Seen)
+	c.HasRead = orEmpty(c.HasRead)
 	return c, nil
 }
 
@@ -45,11 +45,14 @@ func (c *cursor) addSource(source string) {
 }
 
 func (c *cursor) noteTerm(broker string, term uint64) {
-	if term <= c.Terms[broker] {
-		return
+	if term > c.Terms[broker] {
+		c.Terms[broker] = term
 	}
-	if c.Terms == nil {
-		c.Terms = map[string]uint64{}
+}
+
+func orEmpty[V any](m map[string]V) map[string]V {
+	if m == nil {
+		return map[string]V{}
 	}
-	c.Terms[broker] = term
+	return m
 }

@@ -118,3 +118,20 @@ func (in *inbox) dropSource(source string) {
 		return it.source == source
 	})
 }
+
+// cutAt removes the first match that meets a test, and all later items. It returns that match, or nil.
+func (in *inbox) cutAt(test func(*protocol.Notify) bool) *protocol.Notify {
+	matches := 0
+	for i, it := range in.items {
+		if it.match == nil {
+			continue
+		}
+		if test(it.match) {
+			in.items = in.items[:i]
+			in.matches = matches
+			return it.match
+		}
+		matches++
+	}
+	return nil
+}

@@ -7,6 +7,7 @@ import (
 
 	"callboard/bridge/clientapi"
 	"callboard/internal/wake"
+	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 )
 
@@ -81,18 +82,24 @@ func (s *Set) serveOnce(w *wait, isReplyDue bool) (handled map[string]uint64, ha
 	return handled, false
 }
 
-// followClock counts a wait's time in case its timer is late, and finds out whether its blind robots are only starting.
+// followClock counts a wait's time in case its timer is wrong, and finds out whether its blind robots are only starting.
 func (s *Set) followClock(ctx context.Context, w *wait) {
-	for lookedAt := time.Now(); ; {
+	lookedAt := time.Now()
+	for {
+		pause := s.countTime(ctx, w, &lookedAt)
+		wake.Signal(w.changed)
 		select {
-		case <-time.After(clockInterval):
+		case <-time.After(pause):
+		case <-w.hasTimer:
 		case <-ctx.Done():
 			return
 		}
 		s.reviewAwaited(ctx, w)
-		lookedAt = s.countTime(ctx, w, lookedAt)
-		wake.Signal(w.changed)
 	}
+}
+
+func (s *Set) look(ctx context.Context, robot string) (subscribe.RobotClock, error) {
+	return s.config.Broker.(clientapi.ReadBroker).RobotClock(ctx, robot)
 }
 
 func (s *Set) reviewAwaited(ctx context.Context, w *wait) {
@@ -100,12 +107,11 @@ func (s *Set) reviewAwaited(ctx context.Context, w *wait) {
 	robots := w.awaitedRobots()
 	w.mu.Unlock()
 	for _, robot := range robots {
-		clock, err := s.config.Broker.(clientapi.ReadBroker).RobotClock(ctx, robot)
-		if clock.HasRead || err != nil && protocol.ProblemOf(err).Code != protocol.NotFound {
-			w.mu.Lock()
-			w.blindness.noteRead(robot)
-			w.mu.Unlock()
-		}
+		look, err := s.look(ctx, robot)
+		isUnreachable := err != nil && protocol.ProblemOf(err).Code != protocol.NotFound
+		w.mu.Lock()
+		w.noteLook(robot, look.HasRead || isUnreachable, look.IsUp)
+		w.mu.Unlock()
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -113,39 +119,40 @@ func (s *Set) reviewAwaited(ctx context.Context, w *wait) {
 	w.logBlindness()
 }
 
-// countTime adds the time since the last look, and returns that of this one.
-func (s *Set) countTime(ctx context.Context, w *wait, lookedAt time.Time) time.Time {
+// countTime adds the time since the last look, and returns the pause before the next.
+func (s *Set) countTime(ctx context.Context, w *wait, lookedAt *time.Time) (pause time.Duration) {
 	w.mu.Lock()
-	robot := w.cursor.Robot
-	hasBacklog := w.inbox.matches > 0 // the timer is behind it, and will end the wait in order
+	robot := w.cursor.Clock.Robot
+	isNeeded := w.spec.Timeout != nil && !w.hasEnded() || !w.cursor.Clock.HasLooked
 	w.mu.Unlock()
-	if w.spec.Timeout == nil || hasBacklog {
-		return time.Now()
+	if !isNeeded {
+		return clockInterval
 	}
-	var clock clientapi.RobotClock
+	var look subscribe.RobotClock
 	if robot != "" {
-		clock, _ = s.config.Broker.(clientapi.ReadBroker).RobotClock(ctx, robot) // a robot that cannot be asked has no time
+		look, _ = s.look(ctx, robot) // a robot that cannot be asked has no time
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	wasDue := w.isDue()
-	w.cursor.count(clock, time.Since(lookedAt))
-	if wasDue || w.isDue() && !clock.IsKnown { // otherwise the timer may be on its way
-		w.timeOut()
+	if look.HasRead {
+		w.noteRead(robot)
 	}
-	return time.Now()
-}
-
-// count adds the advance of the robot's clock, or else some real time.
-func (c *cursor) count(clock clientapi.RobotClock, real time.Duration) {
-	if !clock.IsKnown {
-		c.Elapsed += real.Seconds()
-		c.Time = nil
-		return
+	clock := &w.cursor.Clock
+	isAwaitingFirstTimer := robot == "" && time.Since(*lookedAt) < clockInterval
+	if w.spec.Timeout == nil && robot == "" || isAwaitingFirstTimer || robot != clock.Robot {
+		return clockInterval
 	}
-	if c.Time != nil {
-		c.Elapsed += max(0, clock.Time-*c.Time)
+	clock.count(look, time.Since(*lookedAt))
+	*lookedAt = time.Now()
+	w.reviewTime()
+	if look.IsKnown || w.spec.Timeout == nil {
+		return clockInterval
 	}
-	c.Time = &clock.Time
-	c.HadTime = true
+	if len(w.timed) > 0 {
+		clock.follow(w.timed[0])
+		w.timed = w.timed[1:]
+		return 0
+	}
+	left := *w.spec.Timeout - clock.Elapsed
+	return time.Duration(min(max(left, 0.001), clockInterval.Seconds()) * float64(time.Second))
 }

@@ -1,7 +1,7 @@
 package waits
 
 import (
-	"cmp"
+	"maps"
 	"slices"
 	"time"
 
@@ -29,16 +29,27 @@ func (o outbox) Notify(n protocol.Notify, _ time.Time) {
 	o.update(func() {
 		o.inbox.add(item{source: n.Source, seq: n.Seq, match: matchOf(n), arrived: time.Now()})
 		for _, m := range n.Subscriptions {
-			if m.ID != timerID || m.State == nil || m.Blind {
-				continue
+			if !m.Blind && n.Source != protocol.Corrections {
+				o.noteRead(n.Robot)
 			}
-			o.cursor.HadTime = true
-			o.cursor.Robot = cmp.Or(o.cursor.Robot, n.Robot)
-			if *m.State {
-				o.timeOut()
+			if m.ID == timerID && m.State != nil && !m.Blind {
+				o.noteTimer(n.Robot, *m.State)
 			}
 		}
 	})
+}
+
+func (o outbox) noteTimer(robot string, hasRung bool) {
+	clock := &o.cursor.Clock
+	switch {
+	case clock.Robot == "":
+		clock.follow(robot)
+		wake.Signal(o.hasTimer)
+	case clock.Robot != robot && !hasRung:
+		o.timed = append(o.timed, robot)
+	}
+	clock.HasRung = clock.HasRung || hasRung && clock.Robot == robot
+	o.reviewTime()
 }
 
 func (o outbox) NotifySoon(n protocol.Notify, decoded time.Time) { o.Notify(n, decoded) }
@@ -58,10 +69,10 @@ func (o outbox) Send(message any) {
 			o.noteSubscribed(m)
 		case *protocol.Gap:
 			o.noteGap(m)
+		case *protocol.Seen:
+			maps.Copy(o.cursor.Seen, m.Seen)
 		case *protocol.Robot:
-			if m.State == protocol.RobotOverflow && o.covers(m.Robot) && o.needsEveryMatch() {
-				o.failWith(fail(protocol.CodeLost, "readings of %s were lost, so a match may be missing", m.Robot))
-			}
+			o.noteRobot(m)
 		case *protocol.Blind:
 			if slices.Contains(m.IDs, protocol.WaitID) {
 				o.blindness.replace(m.Causes)
@@ -99,7 +110,24 @@ func (o outbox) noteSubscribed(m *protocol.Subscribed) {
 	}
 }
 
+// noteRobot keeps the version of an event that ends the wait out of the cursor, so that a move repeats it.
+func (o outbox) noteRobot(m *protocol.Robot) {
+	hasLeft := m.State == protocol.RobotAway && m.Device == ""
+	if hasLeft && m.Robot == o.cursor.Clock.Robot {
+		o.cursor.Clock.MayBeLate = true
+	}
+	switch {
+	case m.State == protocol.RobotOverflow && o.covers(m.Robot) && o.needsEveryMatch():
+		o.failWith(fail(protocol.CodeLost, "readings of %s were lost, so a match may be missing", m.Robot))
+	case hasLeft && o.cursor.HasRead[m.Robot] && !o.isSleep() && !o.spec.AllowBlind: // it may be too brief for a blind message
+		o.failWith(o.blindError(m.Robot, "the robot is away"))
+	default:
+		maps.Copy(o.cursor.Seen, m.Seen)
+	}
+}
+
 func (o outbox) noteGap(m *protocol.Gap) {
+	o.cursor.Clock.MayBeLate = true
 	switch {
 	case o.needsEveryMatch():
 		o.failWith(fail(protocol.CodeLost, "notifications were lost (%s), so a match may be missing", m.Why))

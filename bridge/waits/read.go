@@ -3,7 +3,6 @@ package waits
 import (
 	"crypto/rand"
 	"errors"
-	"strings"
 
 	"callboard/bridge/clientapi"
 	"callboard/bridge/robots/blind"
@@ -98,13 +97,8 @@ func resultOfWait(w *wait, waited any, fault error) (result any, isFinal bool, e
 
 // faultOfRead hides the condition, which the program has not written.
 func (w *wait) faultOfRead(fault *protocol.Problem) error {
-	robot := w.firstNamed()
-	switch fault.Code {
-	case protocol.CodeBlind:
-		_, cause, _ := strings.Cut(strings.TrimPrefix(fault.Message, "`"+w.spec.Condition+"`"), ": ")
-		return fail(protocol.CodeBlind, "cannot read %s: %s", robot, cause)
-	case protocol.CodeTimeout:
-		return fail(protocol.CodeBlind, "cannot read %s: it lacks a reading, a topic or another robot's pose", robot)
+	if fault.Code == protocol.CodeTimeout {
+		return w.blindError(w.firstNamed(), "it lacks a reading, a topic or another robot's pose")
 	}
 	return &protocol.Problem{Code: fault.Code, Message: fault.Message}
 }

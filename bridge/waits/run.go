@@ -1,6 +1,9 @@
 package waits
 
 import (
+	"maps"
+	"slices"
+	"strings"
 	"time"
 
 	"callboard/bridge/clientapi"
@@ -35,9 +38,10 @@ type World interface {
 
 // runState belongs to the run's goroutine, apart from finished, which Set.mu guards.
 type runState struct {
-	readAt   time.Duration
-	read     map[readKey]bool // at that time
-	finished []*wait          // of reads; the run's goroutine cannot end a session
+	reviewedAt time.Duration
+	readAt     time.Duration
+	read       map[readKey]bool // at that time
+	finished   []*wait          // of reads; the run's goroutine cannot end a session
 }
 
 type readKey struct{ robot, expression string }
@@ -54,38 +58,69 @@ func (s *Set) askInRun(w *wait, answer clientapi.Answer) {
 
 // poll answers a wait's open request if that is due, and reports whether it has none left.
 func (s *Set) poll(w *wait, world World) bool {
-	for _, v := range world.TakeEnded() {
-		if v.Interruption != "" {
-			s.interruptions.add(protocol.Interrupted{Robot: v.Robot, Reason: v.Interruption})
-		}
-	}
+	s.reviewOthers(w, world)
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if w.pending == nil {
 		return true
 	}
-	for _, robot := range w.awaitedRobots() {
-		if world.HasRead(robot) {
-			w.blindness.noteRead(robot)
-		}
+	if w.spec.Once && !w.isRead() && w.cursor.Clock.Time == nil && s.run.repeat(strings.Join(w.spec.Robots, " "), "until "+w.spec.Condition, world.Elapsed()) {
+		w.heldAt = new(world.Elapsed())
 	}
+	w.followWorld(world)
 	s.review(w, world.IsDriving)
 	w.logBlindness()
-	w.cursor.count(clientapi.RobotClock{Time: world.Elapsed().Seconds(), IsKnown: true}, 0)
-	w.cursor.HadTime = w.firstNamed() == "" || world.HasRead(w.firstNamed())
-	if w.isDue() && (world.Elapsed() > 0 || w.isSleep()) {
-		w.timeOut()
-	}
 	if world.IsOver() && (w.spec.Once || w.isSleep()) {
 		w.failWith(ErrEnded)
 	} else if world.IsOver() && w.fault == nil {
 		w.isOver = true
 	}
-	if !w.hasNews() && w.warnings == nil {
+	isHeld := w.heldAt != nil && *w.heldAt == world.Elapsed() && !world.IsOver()
+	if isHeld || !w.hasNews() && w.warnings == nil {
 		return false
 	}
 	w.answer(time.Time{})
 	return w.pending == nil // a read may have asked again
+}
+
+// reviewOthers follows a step, or a command, for the waits whose programs are in the body of their loop.
+func (s *Set) reviewOthers(polled *wait, world World) {
+	for _, v := range world.TakeEnded() {
+		if v.Interruption != "" {
+			s.interruptions.add(protocol.Interrupted{Robot: v.Robot, Reason: v.Interruption})
+		}
+	}
+	if s.run.reviewedAt == world.Elapsed() {
+		return
+	}
+	s.run.reviewedAt = world.Elapsed()
+	s.mu.Lock()
+	all := slices.Collect(maps.Values(s.open))
+	s.mu.Unlock()
+	for _, w := range all {
+		w.mu.Lock()
+		if w != polled && w.pending == nil && w.cursor.Clock.Time != nil {
+			w.followWorld(world)
+		}
+		w.mu.Unlock()
+	}
+}
+
+// followWorld ends a wait that is blind, or whose time has passed.
+func (w *wait) followWorld(world World) {
+	for _, robot := range w.spec.Robots {
+		if world.HasRead(robot) {
+			w.noteRead(robot)
+		}
+	}
+	for _, robot := range w.awaitedRobots() {
+		w.noteLook(robot, world.HasRead(robot), false) // a run reports blindness after each step
+	}
+	w.reviewBlindness(world.IsDriving)
+	w.cursor.Clock.count(subscribe.RobotClock{Time: world.Elapsed().Seconds(), IsKnown: true}, 0)
+	if w.spec.Timeout != nil && w.cursor.Clock.hasReached(*w.spec.Timeout) && (world.Elapsed() > 0 || w.isSleep()) {
+		w.timeOut()
+	}
 }
 
 func (s *Set) readInRun(m protocol.Read, answer clientapi.Answer) error {
@@ -195,11 +230,19 @@ func (r *runState) isRepeated(m protocol.Read, now time.Duration) bool {
 }
 
 func (r *runState) noteRead(m protocol.Read, now time.Duration) {
+	for _, expression := range m.Select {
+		r.repeat(m.Robot, expression, now)
+	}
+}
+
+// repeat notes a question, and reports whether the program has asked it before in the present step.
+func (r *runState) repeat(robot, expression string, now time.Duration) bool {
 	if r.readAt != now || r.read == nil {
 		r.readAt = now
 		r.read = map[readKey]bool{}
 	}
-	for _, expression := range m.Select {
-		r.read[readKey{m.Robot, expression}] = true
-	}
+	key := readKey{robot, expression}
+	isRepeated := r.read[key]
+	r.read[key] = true
+	return isRepeated
 }

@@ -9,7 +9,6 @@ import (
 	"sync"
 
 	"callboard/bridge/clientapi"
-	"callboard/internal/wake"
 	"callboard/subscribe/protocol"
 )
 
@@ -25,6 +24,9 @@ type Config struct {
 
 	// Reconnect closes the connection, so that the client repeats its requests at an available broker. It must not block.
 	Reconnect func(reason string)
+
+	// Settled is called when Set.Unraised has lost an interruption.
+	Settled func()
 
 	// These are for a live broker.
 	BrokerID  string
@@ -113,6 +115,9 @@ func (s *Set) findOrOpen(m protocol.Wait) (*wait, error) {
 	if err != nil {
 		return nil, err
 	}
+	if robot := from.Clock.Robot; robot != "" && !s.config.Grant.Allows(robot) {
+		return nil, fail(protocol.Forbidden, "the token does not allow robot %.64q", robot)
+	}
 	w = newWait(m, from, s.interruptions.numberWait())
 	if err := s.attach(w); err != nil {
 		return nil, err
@@ -180,24 +185,12 @@ func (s *Set) Close(isGoodbye bool) {
 	}
 }
 
-// Interrupt takes a velocity that was ended for the program. It takes no lock of a wait.
-func (s *Set) Interrupt(m protocol.Interrupted) {
-	s.interruptions.add(m)
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	for _, w := range s.open {
-		wake.Signal(w.changed)
-	}
-}
-
-// NoteMotion takes the robots that have accepted a new motion or a stop of the program.
-func (s *Set) NoteMotion(robots []string) { s.interruptions.remove(robots) }
-
 // review ends a wait whose request is open, if it has a fault. It requires w.mu.
 func (s *Set) review(w *wait, isDriven func(robot string) bool) {
 	w.reviewBlindness(isDriven)
+	w.reviewStates(isDriven)
 	hasItsMatch := w.spec.Once && w.inbox.matches > 0
 	if !hasItsMatch && !w.isRead() {
-		s.interruptions.raise(w)
+		s.raiseInterruption(w)
 	}
 }

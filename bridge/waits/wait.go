@@ -2,6 +2,7 @@ package waits
 
 import (
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"sync"
@@ -17,11 +18,12 @@ const timerID = "timer"
 
 // wait is one open wait. Its fields below mu belong to that.
 type wait struct {
-	spec    protocol.Wait
-	number  uint64 // among those of its Set
-	conn    uint64 // at the broker
-	changed chan struct{}
-	stop    func() // ends its goroutines
+	spec     protocol.Wait
+	number   uint64 // among those of its Set
+	conn     uint64 // at the broker
+	changed  chan struct{}
+	hasTimer chan struct{} // holds one: a timer has named the robot whose clock counts
+	stop     func()        // ends its goroutines
 
 	mu         sync.Mutex
 	cursor     cursor
@@ -29,23 +31,26 @@ type wait struct {
 	pending    clientapi.Answer // of the open request; nil: there is none
 	isWelcomed bool
 	blindness  blindness
-	warnings   []string // that the client has yet to get
-	fault      error    // follows the inbox
-	isOver     bool     // likewise: its time has passed
+	warnings   []string       // that the client has yet to get
+	fault      error          // follows the inbox
+	isOver     bool           // likewise: its time has passed
+	timed      []string       // the other robots that have a timer
+	onFault    func()         // is called when the client gets the fault; nil: nothing is
+	heldAt     *time.Duration // in a run, the step at which it may not answer
 }
 
 func newWait(spec protocol.Wait, from cursor, number uint64) *wait {
-	w := &wait{spec: spec, cursor: from, number: number, changed: make(chan struct{}, 1), stop: func() {}}
+	w := &wait{spec: spec, cursor: from, number: number, changed: make(chan struct{}, 1), hasTimer: make(chan struct{}, 1), stop: func() {}}
 	w.inbox.keepsLatest = spec.Keep == protocol.KeepLatest && (spec.Trigger == "" || spec.Trigger == protocol.TriggerEvery)
-	if w.cursor.Robot == "" {
-		w.cursor.Robot = w.firstNamed()
+	if w.cursor.Clock.Robot == "" {
+		w.cursor.Clock.Robot = w.firstNamed()
 	}
 	return w
 }
 
 // hello returns the message that begins or resumes the wait's session.
 func (w *wait) hello(broker string, hasTimer bool) protocol.Hello {
-	m := protocol.Hello{Client: "wait-" + w.spec.Name, Attachment: &w.spec.Attachment, Session: w.cursor.Session, Term: w.cursor.Terms[broker]}
+	m := protocol.Hello{Client: "wait-" + w.spec.Name, Attachment: &w.spec.Attachment, Session: w.cursor.Session, Term: w.cursor.Terms[broker], Seen: maps.Clone(w.cursor.Seen)}
 	if m.Session != "" {
 		m.Num = w.inbox.received(w.cursor.Num)
 	}
@@ -58,7 +63,7 @@ func (w *wait) hello(broker string, hasTimer bool) protocol.Hello {
 	if hasTimer && w.spec.Timeout != nil && !w.spec.End {
 		const leastTime = 0.001 // s, so that the latest readings are tested first
 		m.Subscriptions = append(m.Subscriptions, protocol.Subscription{
-			ID: timerID, Condition: "true", Robots: w.spec.Robots, Trigger: protocol.TriggerChange,
+			ID: timerID, Condition: "true", Robots: w.spec.Robots, Trigger: protocol.TriggerChange, Initial: true,
 			For: max(*w.spec.Timeout, leastTime), Select: map[string]string{"none": "0"},
 		})
 	}
@@ -89,7 +94,7 @@ func (w *wait) failWith(err error) {
 
 // timeOut ends the wait at its timeout.
 func (w *wait) timeOut() {
-	isUnheard := !w.cursor.HadTime && w.firstNamed() != "" && !w.isSleep()
+	isUnheard := len(w.cursor.HasRead) == 0 && w.firstNamed() != "" && !w.isSleep()
 	switch {
 	case isUnheard:
 		w.failWith(fail(protocol.CodeTimeout, "%s has sent no reading within %g s", w.firstNamed(), *w.spec.Timeout))
@@ -100,10 +105,18 @@ func (w *wait) timeOut() {
 	}
 }
 
-// isDue reports whether the counted time has reached the timeout.
-func (w *wait) isDue() bool {
-	const slack = 1e-6 // s, since times are rounded sums
-	return w.spec.Timeout != nil && w.cursor.Elapsed >= *w.spec.Timeout-slack
+// noteRead takes a robot that has sent a reading.
+func (w *wait) noteRead(robot string) {
+	if w.spec.Names(robot) {
+		w.cursor.HasRead[robot] = true
+	}
+}
+
+// reviewTime ends a live wait whose time is over.
+func (w *wait) reviewTime() {
+	if w.spec.Timeout != nil && w.cursor.Clock.isOver(*w.spec.Timeout) {
+		w.timeOut()
+	}
 }
 
 // hasNews reports whether an open request should be answered now.
@@ -115,6 +128,9 @@ func (w *wait) answer(now time.Time) {
 	w.pending = nil
 	matches, firstArrived := w.inbox.take(w.cursor.Num)
 	if matches == nil && w.fault != nil && w.warnings == nil {
+		if w.onFault != nil {
+			w.onFault()
+		}
 		reply(nil, w.fault)
 		return
 	}
@@ -124,7 +140,7 @@ func (w *wait) answer(now time.Time) {
 		result.Age = math.Round(now.Sub(firstArrived).Seconds()*1e3) / 1e3
 	}
 	if w.spec.Timeout != nil {
-		result.Left = new(max(0, *w.spec.Timeout-w.cursor.Elapsed))
+		result.Left = new(max(0, *w.spec.Timeout-w.cursor.Clock.Elapsed))
 	}
 	reply(result, nil)
 }

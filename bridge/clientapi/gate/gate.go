@@ -10,6 +10,7 @@ import (
 	"callboard/bridge/clientapi"
 	"callboard/bridge/drive/leases"
 	"callboard/bridge/node"
+	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 )
 
@@ -362,10 +363,10 @@ func (g *Gate) Read(ctx context.Context, grant clientapi.Grant, m protocol.Read)
 }
 
 // RobotClock implements clientapi.ReadBroker.
-func (g *Gate) RobotClock(ctx context.Context, robot string) (clientapi.RobotClock, error) {
+func (g *Gate) RobotClock(ctx context.Context, robot string) (subscribe.RobotClock, error) {
 	n, err := g.now(ctx)
 	if err != nil {
-		return clientapi.RobotClock{}, err
+		return subscribe.RobotClock{}, err
 	}
 	return n.RobotClock(ctx, robot)
 }

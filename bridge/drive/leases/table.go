@@ -103,6 +103,7 @@ func (t *Table) Renew(now time.Time, r Renewal) (all []Velocity) {
 	t.mu.Lock()
 	l := t.apply(now, r)
 	robots := maps.Clone(l.robots)
+	isLatest := r.Connection == l.latest.Connection // one that the program has left knows nothing of its waits
 	t.mu.Unlock()
 	for name, robot := range robots {
 		if r.IsLast {
@@ -112,7 +113,9 @@ func (t *Table) Renew(now time.Time, r Renewal) (all []Velocity) {
 		if robot.HasEnded() {
 			t.remove(l, name, robot)
 		}
-		robot.NoteWait(now, r.Program, r.waitEnd(now, name))
+		if isLatest {
+			robot.NoteWait(now, r.Program, r.waitEnd(now, name))
+		}
 		if v, isKnown := robot.VelocityOf(r.Program); isKnown {
 			all = append(all, v)
 		}

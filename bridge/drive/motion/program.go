@@ -51,14 +51,16 @@ func (m *Machine) NoteWait(now time.Time, program string, end time.Time) {
 		if !c.NeedsProgram() || c.From.Program != program || !c.timeout || c.Untimed || d.due != "" {
 			continue
 		}
-		isWaitingUntilNow := end.IsZero() && c.waitEnd.After(now)
 		switch {
-		case isWaitingUntilNow:
-			c.waitEnd = now
-		case end.After(c.startedAt):
+		case !end.IsZero():
 			c.waitEnd = end
+		case c.waitEnd.After(now):
+			c.waitEnd = now
 		default:
 			continue
+		}
+		if c.waitEnd.Before(c.startedAt) {
+			c.waitEnd = c.startedAt
 		}
 		c.latest = c.waitEnd.Add(m.CommandTimeout)
 		c.endAt(time.Time{})

@@ -135,7 +135,7 @@ func TestWaitUntil(t *testing.T) {
 			}
 		}
 		var err error
-		s.program.Client, err = s.program.host.Connect(s.Context(), callboard.Config{Brokers: []string{s.edge.WebSocketURL()}, Handle: handle})
+		s.program.Client, err = s.program.host.Connect(s.Context(), callboard.Config{Brokers: []string{s.edge.WebSocketURL()}, Handle: handle, Logger: s.NewLog("stuck").Logger()})
 		s.Must(err)
 		defer s.program.Close()
 		defer close(release)
@@ -255,6 +255,50 @@ func TestWaitRaisesAFault(t *testing.T) {
 		_, err = s.program.watch(anyBumped)
 		wantError(s.Rig, err, protocol.CodeBlind, "r0")
 	})
+	inLane(t, "the last reading of a dead sensor", laneSettings{}, func(s *lane) {
+		s.robot.MuteBumpers(true)
+		time.Sleep(700 * time.Millisecond)
+		wantError(s.Rig, s.program.waitUntil(callboard.Wait{Condition: "!bumper.any", Robot: "r0"}), protocol.CodeBlind, "silent")
+	})
+	inLane(t, "a state is false because of blindness", laneSettings{}, func(s *lane) {
+		time.AfterFunc(time.Second, func() { s.robot.CoverLastLaser(true) })
+		time.AfterFunc(2*time.Second, s.player.Stop)
+		all, err := s.program.watch(callboard.Wait{Condition: "laser.front < 9", Robot: "r0", Trigger: "change", Timeout: time.Minute})
+		wantError(s.Rig, err, protocol.CodeBlind, "r0")
+		if len(all) != 1 {
+			s.Fatalf("the watch has had %d states; expected only the first", len(all))
+		}
+	})
+	inLane(t, "the robot's broker restarts", laneSettings{}, func(s *lane) {
+		restarted := make(chan struct{})
+		time.AfterFunc(3*time.Second, func() {
+			defer close(restarted)
+			s.source.Stop()
+			s.source.Start()
+		})
+		err := s.program.waitUntil(bumped)
+		<-restarted
+		if e, ok := errors.AsType[*callboard.Error](err); !ok || e.Code != protocol.CodeBlind && e.Code != protocol.CodeLost {
+			s.Fatalf("the error is %v; expected blind or lost", err)
+		}
+	})
+	inLane(t, "a reload removes the robot", laneSettings{}, func(s *lane) {
+		time.AfterFunc(2*time.Second, func() {
+			s.Edit(s.source.File, s.player.Table("r0"), "")
+			s.source.Reload()
+		})
+		wantError(s.Rig, s.program.waitUntil(bumped), protocol.CodeBlind, "r0")
+	})
+	inLane(t, "an interruption precedes a move", laneSettings{}, func(s *lane) {
+		s.drive(s.program, 0.1)
+		start(s.Rig, callboard.Config{Client: "bo"}, s.other).send("r0", "stop")
+		time.Sleep(2 * time.Second)
+		s.Must(s.program.Move(s.Context(), s.other.WebSocketURL()))
+		wantError(s.Rig, s.program.waitUntil(bumped), protocol.CodeInterrupted, "bo")
+		s.Must(s.program.Move(s.Context(), s.edge.WebSocketURL()))
+		s.Must(s.program.Sleep(s.Context(), "r0", time.Second))
+		s.program.wantTold("bo")
+	})
 	inLane(t, "the robot has left", laneSettings{}, func(s *lane) {
 		s.player.Stop()
 		time.Sleep(10 * time.Second)
@@ -336,6 +380,19 @@ func TestWaitCountsTheRobotsTime(t *testing.T) {
 		began := time.Now()
 		p.rig.Must(p.Sleep(p.rig.Context(), "s0", 10*time.Second))
 		wantNear(p.rig, "the sleep", time.Since(began).Seconds(), 10.6, 0.7)
+	})
+	inLane(t, "a robot that reports only changes", laneSettings{}, func(s *lane) {
+		open := func() {
+			s.Must(s.program.Publish(s.Context(), callboard.Reading{Robot: "door", Fields: map[string]any{"open": true}}))
+		}
+		open()
+		for _, robot := range []string{"door", ""} {
+			time.Sleep(time.Minute)
+			time.AfterFunc(time.Second, open)
+			began := time.Now()
+			s.Must(s.program.Sleep(s.Context(), robot, 3200*time.Millisecond))
+			wantNear(s.Rig, "the sleep for "+robot, time.Since(began).Seconds(), 3.4, 0.4)
+		}
 	})
 	inLane(t, "the robot leaves", laneSettings{}, func(s *lane) {
 		time.AfterFunc(4*time.Second, s.player.Stop)

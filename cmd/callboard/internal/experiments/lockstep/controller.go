@@ -19,6 +19,7 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"callboard/bridge/config"
@@ -28,6 +29,7 @@ import (
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots"
 	"callboard/bridge/subscriptions"
+	"callboard/bridge/waits"
 	"callboard/player"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
@@ -138,11 +140,12 @@ type Controller struct {
 	stepCall call             // that step's, which Stepped ends
 	stepped  protocol.Stepped // the last step, and the errors of the next
 
-	answeredAt time.Time // when the last stepped message was sent
-	endSent    bool      // that message ended the run
-	responses  responseTimes
-	eventLoop  eventLoop
-	waiters    waiters
+	answeredAt  time.Time // when the last stepped message was sent
+	endSent     bool      // that message ended the run
+	responses   responseTimes
+	eventLoop   eventLoop
+	waiters     waiters
+	exitWarning string
 }
 
 // Start opens the endpoint and starts the process. The caller must call Close.
@@ -324,7 +327,7 @@ func (c *Controller) serveCall(call call) {
 
 // Warnings reports a controller that is too slow for a real robot, that published too late, or that may not have worked.
 func (c *Controller) Warnings() []string {
-	all := []string{c.responses.warning("the controller", c.config.Interval), c.undeliveredWarning(), c.eventLoop.warning}
+	all := []string{c.responses.warning("the controller", c.config.Interval), c.undeliveredWarning(), c.eventLoop.warning, c.waiters.warning, c.exitWarning}
 	return slices.DeleteFunc(all, func(text string) bool { return text == "" })
 }
 
@@ -335,8 +338,12 @@ func (c *Controller) Await(ctx context.Context) error {
 	if c.config.Pace != nil && c.now > 0 && !c.stepped.Done {
 		return c.serveUntilDue(ctx)
 	}
-	if c.isEventLoop() && c.stepped.Done && !c.waiters.sawTheEnd {
-		return c.endEventLoop()
+	var lastCallDue <-chan time.Time
+	if c.isEventLoop() && c.stepped.Done {
+		if !c.waiters.hasAny {
+			return c.endEventLoop()
+		}
+		lastCallDue = time.After(lastCallTime)
 	}
 	if c.waiters.isComplete() && !c.serveNextCall() {
 		return ctx.Err()
@@ -347,7 +354,7 @@ func (c *Controller) Await(ctx context.Context) error {
 	exited := c.process.exited
 	for !c.mayAdvance(exited == nil) {
 		if len(c.waiters.open) > 0 {
-			settled = time.After(taskTime)
+			settled = time.After(c.waiters.patience())
 		}
 		select {
 		case call := <-c.endpoint.calls:
@@ -359,6 +366,10 @@ func (c *Controller) Await(ctx context.Context) error {
 			}
 		case <-settled:
 			return nil
+		case <-lastCallDue:
+			if !c.waiters.sawTheEnd {
+				return c.endEventLoop()
+			}
 		case <-hintDue:
 			if !c.waiters.hasAny {
 				c.config.Hint(fmt.Sprintf("the controller has sent no step for %v; %s", stepHintWait, stepHint))
@@ -415,7 +426,13 @@ const (
 func (c *Controller) exited() error {
 	state := c.process.cmd.ProcessState
 	mayLeaveEarly := c.waiters.hasAny && c.stepper == nil || c.isEventLoop() && c.eventLoop.hasBegun()
-	if state.Success() && (c.stepped.Done || mayLeaveEarly) || c.refusals.hasRaisedEnded() {
+	if state.Success() && (c.stepped.Done || mayLeaveEarly) {
+		return nil
+	}
+	if c.refusals.hasRaisedEnded() {
+		if !strings.Contains(c.process.stop(), protocol.ProblemOf(waits.ErrEnded).Message) {
+			c.exitWarning = "the controller " + ending(state) + " after a call had raised ended, but did not print that error"
+		}
 		return nil
 	}
 	message := "the controller " + ending(state)

@@ -1,6 +1,7 @@
 package lockstep
 
 import (
+	"fmt"
 	"math"
 	"slices"
 	"strconv"
@@ -15,8 +16,14 @@ import (
 	"callboard/subscribe/protocol"
 )
 
-// taskTime is how long the world waits for the other tasks of a controller, while one of them waits.
-const taskTime = 50 * time.Millisecond
+// How long the world waits for the other tasks of a controller, while one of them waits.
+const (
+	firstTaskTime = 100 * time.Millisecond // before the first step, when their number is unknown
+	taskTime      = time.Second
+)
+
+// lastCallTime is how long a paced run waits after its end for a call, which then raises ended.
+const lastCallTime = 2 * time.Second
 
 // waiter is an open read or wait.
 type waiter struct {
@@ -31,11 +38,27 @@ type waiters struct {
 	expected  int           // how many were open at the last step
 	elapsed   time.Duration // simulated
 	hasAny    bool          // the controller has made one
-	sawTheEnd bool          // one was open at the last step
+	sawTheEnd bool          // one was open at the last step, or later
+	warning   string        // about the first call that has raced with the world
 }
 
 // isComplete reports whether all tasks of the controller wait, as far as that is known.
 func (w *waiters) isComplete() bool { return len(w.open) > 0 && len(w.open) >= w.expected }
+
+// patience returns how long the world waits for the tasks that have no open call.
+func (w *waiters) patience() time.Duration {
+	if w.expected == math.MaxInt {
+		return firstTaskTime
+	}
+	return taskTime
+}
+
+// noteCall precedes a command, read or wait. The world has not waited for it if the open calls were enough.
+func (c *Controller) noteCall() {
+	if c.waiters.isComplete() && c.config.Pace == nil && c.waiters.warning == "" {
+		c.waiters.warning = fmt.Sprintf("the run may not repeat: at %.6g s, the controller made a call while another of its calls was advancing the world", c.stepped.Time)
+	}
+}
 
 // connectionRun is the waits.Run of a connection.
 type connectionRun struct {
@@ -55,7 +78,9 @@ func (r connectionRun) Await(robots []string, poll func(waits.World) bool) error
 		if !c.waiters.hasAny && c.now == 0 {
 			c.waiters.expected = math.MaxInt // its other tasks may be about to begin
 		}
+		c.noteCall()
 		c.waiters.hasAny = true
+		c.waiters.sawTheEnd = c.stepped.Done
 		c.eventLoop.acted = true
 		w := waiter{from: from, robots: robots, poll: poll}
 		c.restartTimeouts(w)
@@ -100,6 +125,7 @@ func (c *Controller) restartTimeouts(w waiter) {
 
 // command carries out a command outside a step, and remembers the velocities that can be interrupted.
 func (c *Controller) command(sender string, m protocol.Command) (any, error) {
+	c.noteCall()
 	c.eventLoop.acted = true
 	if m.Name != "velocity" {
 		return c.motion.Command(sender, m)

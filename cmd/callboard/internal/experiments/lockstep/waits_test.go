@@ -88,6 +88,22 @@ var scripts = map[string]func(s script){
 		printCode(s.Stop(s.ctx, "r0"))
 		os.Exit(1)
 	},
+	"repeat": func(s script) {
+		for range 4 {
+			must(s.WaitUntil(s.ctx, callboard.Wait{Condition: "position.x < 1", Robot: "r0"}))
+		}
+		s.print("r0", "time")
+	},
+	"nested": func(s script) {
+		count := 0
+		for _, err := range s.Watch(s.ctx, callboard.Wait{Condition: "position.x < 1", Robot: "r0", Timeout: time.Second}) {
+			must(0, err)
+			if count++; count == 1 {
+				must(0, s.Sleep(s.ctx, "r0", 3*time.Second))
+			}
+		}
+		fmt.Print(count, " ")
+	},
 	"crash": func(s script) {
 		must(0, s.Sleep(s.ctx, "r0", time.Second))
 		os.Exit(1)
@@ -134,6 +150,9 @@ func runScript(t *testing.T, name string) (string, error) {
 	if count, first := c.Refusals(); count > 0 {
 		t.Errorf("%d calls were refused, the first %s", count, first)
 	}
+	if c.waiters.warning != "" {
+		out.WriteString("unrepeatable ")
+	}
 	return fmt.Sprintf("%s-> %.3g %.3g", out.String(), world.Find("r0").Pose().X, world.Find("r1").Pose().X), err
 }
 
@@ -147,6 +166,8 @@ func TestCallsAdvanceTheWorld(t *testing.T) {
 		"timeout":     "timeout 1 -> 0 0",
 		"blind":       "blind blind -> 0 0",
 		"interrupted": "<nil> interrupted <nil> -> 0.15 0",
+		"repeat":      "0.2 -> 0 0",
+		"nested":      "10 -> 0 0",
 		"end":         "50 ended ended <nil> -> 0 0",
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -158,14 +179,11 @@ func TestCallsAdvanceTheWorld(t *testing.T) {
 	}
 }
 
-// Tasks are told apart by the wall clock, so their robots may drive further on a busy machine.
+// Tasks are told apart by the wall clock, so a busy machine may give the warning instead.
 func TestTasksShareARun(t *testing.T) {
-	got, err := runScript(t, "tasks")
-	var first, second float64
-	if _, scanErr := fmt.Sscanf(got, "-> %g %g", &first, &second); err != nil || scanErr != nil || first < 0.15 || second < 0.15 {
-		t.Errorf("got %q and the error %v; expected both robots to drive", got, err)
+	if got, err := runScript(t, "tasks"); err != nil || got != "-> 0.6 1" && !strings.HasPrefix(got, "unrepeatable") {
+		t.Errorf("got %q and the error %v", got, err)
 	}
-	t.Log(got)
 }
 
 func TestCrashAfterAWaitFailsTheRun(t *testing.T) {

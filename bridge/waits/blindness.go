@@ -1,0 +1,114 @@
+package waits
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"callboard/subscribe/condition"
+	"callboard/subscribe/protocol"
+)
+
+// blindness is what a wait's condition lacks.
+type blindness struct {
+	causes   []protocol.BlindCause
+	isLogged bool            // the program has been warned of them
+	hasLeft  map[string]bool // the named robots that are known to have sent a reading before they were away
+}
+
+func (b *blindness) replace(causes []protocol.BlindCause) {
+	b.causes = causes
+	b.isLogged = false
+	b.hasLeft = map[string]bool{}
+}
+
+// mayBeStarting reports whether a cause fits a robot that has yet to send its first reading.
+func (w *wait) mayBeStarting(robot string, cause protocol.BlindCause) bool {
+	switch condition.Cause(cause.Cause) {
+	case condition.Away: // the report lasts a moment longer than the absence
+		return !w.blindness.hasLeft[robot]
+	case condition.NoReading, condition.NoDevice:
+		return !w.cursor.HasRead[robot]
+	}
+	return false
+}
+
+// remark completes the message of a timeout.
+func (b *blindness) remark() string {
+	if len(b.causes) == 0 {
+		return ""
+	}
+	return "; it is " + describe(b.causes[0])
+}
+
+func describe(cause protocol.BlindCause) string {
+	const maxShown = 5
+	robots := strings.Join(cause.Robots[:min(len(cause.Robots), maxShown)], ", ")
+	if more := len(cause.Robots) - maxShown; more > 0 {
+		robots += fmt.Sprintf(" and %d more", more)
+	}
+	return "blind for " + robots + ": " + cause.Message
+}
+
+// awaitedRobots returns the named robots that are blind, and that may only be starting.
+func (w *wait) awaitedRobots() (robots []string) {
+	for _, cause := range w.blindness.causes {
+		for _, robot := range cause.Robots {
+			if w.spec.Names(robot) && w.mayBeStarting(robot, cause) && !w.spec.AllowBlind {
+				robots = append(robots, robot)
+			}
+		}
+	}
+	return robots
+}
+
+// noteLook takes what is known now of a robot that awaitedRobots has returned.
+func (w *wait) noteLook(robot string, hasRead, isUp bool) {
+	if hasRead {
+		w.noteRead(robot)
+	}
+	w.blindness.hasLeft[robot] = w.cursor.HasRead[robot] && !isUp
+}
+
+// reviewBlindness ends the wait if it is blind for a robot that it must see.
+func (w *wait) reviewBlindness(isDriven func(robot string) bool) {
+	for _, cause := range w.blindness.causes {
+		for _, robot := range cause.Robots {
+			isNeeded := w.spec.Names(robot) && !w.mayBeStarting(robot, cause) || isDriven(robot)
+			if isNeeded && !w.spec.AllowBlind {
+				w.failWith(w.blindError(robot, cause.Message))
+			}
+		}
+	}
+}
+
+// reviewStates ends the wait at a state that is false only because of blindness, which may precede its report.
+func (w *wait) reviewStates(isDriven func(robot string) bool) {
+	if w.spec.Trigger != protocol.TriggerChange || w.spec.AllowBlind || w.isRead() {
+		return
+	}
+	isHidingAFault := func(n *protocol.Notify) bool {
+		return n.Subscriptions[0].Blind && (w.cursor.HasRead[n.Robot] || isDriven(n.Robot))
+	}
+	if state := w.inbox.cutAt(isHidingAFault); state != nil {
+		w.fault = cmp.Or(w.fault, w.blindError(state.Robot, "an input is missing or invalid"))
+	}
+}
+
+func (w *wait) blindError(robot, cause string) error {
+	if w.isRead() { // the program has not written its condition
+		return fail(protocol.CodeBlind, "cannot read %s: %s", robot, cause)
+	}
+	return fail(protocol.CodeBlind, "`%s` is blind for %s: %s", w.spec.Condition, robot, cause)
+}
+
+// logBlindness follows reviewBlindness, once it is known which robots are only starting.
+func (w *wait) logBlindness() {
+	if w.blindness.isLogged || w.hasEnded() {
+		return
+	}
+	w.blindness.isLogged = true
+	for _, cause := range w.blindness.causes {
+		w.warnings = append(w.warnings, "`"+w.spec.Condition+"` is "+describe(cause))
+	}
+}
