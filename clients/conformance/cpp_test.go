@@ -43,6 +43,7 @@ func TestCpp(t *testing.T) {
 		testCppWall(t, build)
 		testCppInterrupt(t, build)
 		testCppSlowName(t, build)
+		testWall(t, []string{filepath.Join(build, "wall")})
 	})
 	t.Run("own-repository", func(t *testing.T) {
 		configureCpp(t, cppByFetchContent(t, "."), "", "examples/guard.cpp")
@@ -58,6 +59,7 @@ func testCppDriver(t *testing.T, l library) {
 	t.Run("tls", func(t *testing.T) { testCppTLS(t, l) })
 	t.Run("kills", func(t *testing.T) { testCppKills(t, l) })
 	t.Run("lease", func(t *testing.T) { testLease(t, l) })
+	t.Run("moving", func(t *testing.T) { testWallWhileMoving(t, l) })
 	t.Run("closing", func(t *testing.T) { testClosing(t, l) })
 	t.Run("listening", func(t *testing.T) {
 		random := rand.New(rand.NewPCG(1, 0))
