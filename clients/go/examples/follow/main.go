@@ -17,7 +17,7 @@ import (
 
 const distance = 1.0 // m, to stay behind the leader
 
-var place = map[string]string{"x": "position.x", "y": "position.y"}
+var pose = map[string]string{"x": "position.x", "y": "position.y", "yaw": "position.yaw"}
 
 func main() {
 	if len(os.Args) < 4 {
@@ -35,23 +35,23 @@ func printBroker(event callboard.Event) {
 func follow(ctx context.Context, client *callboard.Client) error {
 	leader, follower := os.Args[1], os.Args[2]
 	var printedAt time.Time
-	// Only the present pose matters, so the watch skips older ones.
-	moves := callboard.Wait{Condition: "position.time >= 0", Robot: follower, MinInterval: 0.1, Keep: "latest"}
+	// A watch of the follower would end when a lost connection interrupts its velocity.
+	moves := callboard.Wait{Condition: "position.time >= 0", Robot: leader, MinInterval: 0.1, Keep: "latest"}
 	for match, err := range client.Watch(ctx, moves) {
 		if err != nil {
 			return err
 		}
-		own, ok := match.Position()
+		target, ok := match.Position()
 		if !ok {
 			continue
 		}
-		target, err := client.ReadAll[float64](ctx, leader, place)
+		own, err := client.ReadAll[float64](ctx, follower, pose)
 		if err != nil {
 			return err
 		}
-		dx, dy := target["x"]-own.X, target["y"]-own.Y
+		dx, dy := target.X-own["x"], target.Y-own["y"]
 		ahead := math.Hypot(dx, dy)
-		turn := math.Remainder(math.Atan2(dy, dx)-own.Yaw, 2*math.Pi)
+		turn := math.Remainder(math.Atan2(dy, dx)-own["yaw"], 2*math.Pi)
 		speed := max(0, min(0.6, ahead-distance)) * math.Cos(min(math.Abs(turn), math.Pi/2))
 		err = client.Velocity(ctx, follower, callboard.Velocity{Forward: speed, Turn: max(-1, min(1, 2*turn))})
 		if err != nil && ctx.Err() == nil {
