@@ -126,6 +126,7 @@ func expectAtWall(t *testing.T, broker string, speed, readX float64) {
 
 func testWallInRuns(t *testing.T, wall []string) {
 	t.Parallel()
+	binary := systemtest.Callboard(t)
 	folder := t.TempDir()
 	for _, name := range []string{"lane.world", "rover.inc"} {
 		text, err := openLane(name)
@@ -138,17 +139,17 @@ func testWallInRuns(t *testing.T, wall []string) {
 	}
 	world := filepath.Join(folder, "lane.world")
 	rules := []string{"--duration", "6", "--never", "position.x > 0.49", "--robot", "r0", "--eventually", "position.yaw > 0.95"}
-	first := runWall(t, wall, world, append(rules, "--record", folder)...)
-	if second := runWall(t, wall, world, rules...); second != first {
+	first := runWall(t, binary, wall, world, append(rules, "--record", folder)...)
+	if second := runWall(t, binary, wall, world, rules...); second != first {
 		t.Errorf("the same program gave the digests %s and %s", first, second)
 	}
-	runWall(t, wall, filepath.Join(folder, "lane-seed-1.mcap"))
+	runWall(t, binary, wall, filepath.Join(folder, "lane-seed-1.mcap"))
 }
 
 // runWall returns the digest of a run, which must pass and in which the program must print its x and a match.
-func runWall(t *testing.T, wall []string, world string, flags ...string) string {
+func runWall(t *testing.T, binary string, wall []string, world string, flags ...string) string {
 	t.Helper()
-	cmd := exec.Command(systemtest.Callboard(t), "run", world, "--json", "--controller", "'"+strings.Join(wall, "' '")+"'")
+	cmd := exec.Command(binary, "run", world, "--json", "--controller", "'"+strings.Join(wall, "' '")+"'")
 	cmd.Args = append(cmd.Args, flags...)
 	var log bytes.Buffer
 	cmd.Stderr = &log
