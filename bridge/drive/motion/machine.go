@@ -86,7 +86,7 @@ type Machine struct {
 	diary     diary
 	preempted []string // senders whose leased goals were replaced, oldest first
 
-	commander    sender.Sender // of the latest motion or stop that has begun to act
+	lastCommand  *Command      // the latest motion or stop that has begun to act
 	velocityEnds []velocityEnd // the latest of each sender, oldest first
 
 	connected, inherited, ending bool

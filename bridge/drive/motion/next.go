@@ -201,7 +201,7 @@ func (m *Machine) prepare(now time.Time, c *Command) Action {
 		return Action{Op: Record, Owed: true}
 	}
 	if c.Kind != Other {
-		m.commander = c.From
+		m.lastCommand = c
 	}
 	if c.moves() {
 		if a, needed := m.clearWay(now, c); needed {

@@ -72,11 +72,17 @@ type velocityEnd struct {
 	velocity *Command
 	reason   Reason
 	by       sender.Sender // of the command that has ended it, if one has
+	isStop   bool          // that command is a stop
 	rules    []string      // whose limits were in force
 }
 
 func (m *Machine) endOf(d *device) velocityEnd {
-	return velocityEnd{velocity: d.motion, reason: cmp.Or(d.due, Preempted), by: m.commander, rules: rulesOf(m.limits)}
+	end := velocityEnd{velocity: d.motion, reason: cmp.Or(d.due, Preempted), rules: rulesOf(m.limits)}
+	if c := m.lastCommand; c != nil {
+		end.by = c.From
+		end.isStop = c.Kind == Stop
+	}
+	return end
 }
 
 // noteVelocityEnd precedes the replacement of a device's motion.
@@ -126,7 +132,7 @@ func (e *velocityEnd) interruption() string {
 		if ownerOf(e.by) == ownerOf(e.velocity.From) {
 			return ""
 		}
-		if e.reason == Requested {
+		if e.isStop {
 			return cmp.Or(e.by.Name, "another client") + " stopped the robot"
 		}
 		return "a command of " + cmp.Or(e.by.Name, "another client") + " replaced it"

@@ -45,7 +45,7 @@ func (m *Machine) preempt(d *device, why Reason) {
 
 // stopWithoutMessage carries out a Stop that is for goals only, or that names no device.
 func (m *Machine) stopWithoutMessage(c *Command) {
-	m.commander = c.From
+	m.lastCommand = c
 	overtaken := m.dequeue(c)
 	m.reject(ErrReplaced, func(o *Command) bool {
 		return (o.Kind == Goal || (o.moves() || o.MovesArm) && !c.From.GoalsOnly) && slices.Contains(overtaken, o)

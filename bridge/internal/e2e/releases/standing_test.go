@@ -65,8 +65,9 @@ func (d *campus) client(broker int, name string) *callboard.Client {
 	return c
 }
 
+// push sends a velocity that needs no record in the store.
 func (d *campus) push(c *callboard.Client, robot string, speed float64) error {
-	_, err := c.Command(d.Ctx, callboard.Command{Robot: robot, Name: "velocity", Args: []any{speed}})
+	_, err := c.Command(d.Ctx, callboard.Command{Robot: robot, Name: "velocity", Args: []any{speed}, Detach: true})
 	return err
 }
 
