@@ -86,7 +86,7 @@ func (b *edge) attachedElsewhere(s *session, epoch api.Epoch) {
 		s.elsewhere = max(b.now, 1)
 	}
 	if s.conn != nil {
-		b.conflict(s, epoch.Attachment)
+		b.conflict(s, epoch.Attachment, s.takeoverMessage(epoch.Attachment))
 	}
 	if epoch.Attachment > s.newest {
 		s.newest, s.newestEdge = epoch.Attachment, epoch.Edge

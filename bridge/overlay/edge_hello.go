@@ -228,7 +228,7 @@ func (b *edge) attach(h *api.Hello, birth api.Session, newest uint64) (*session,
 		replaced = b.predecessorOf(client)
 	}
 	if s != nil && s.conn != nil {
-		b.conflict(s, epoch.Attachment)
+		b.conflict(s, epoch.Attachment, protocol.TakenOver)
 	}
 	if s != nil && (h.Session == "" || birth != s.birth) {
 		b.endSession(s)
@@ -276,12 +276,23 @@ func (b *edge) attach(h *api.Hello, birth api.Session, newest uint64) (*session,
 }
 
 // conflict closes the connection of a session whose client is attached by another (L4).
-func (b *edge) conflict(s *session, newest uint64) {
-	const why = "another connection with this client id has taken over"
+func (b *edge) conflict(s *session, newest uint64, why string) {
 	id := s.conn.id
 	b.detach(s)
 	b.send(id, &protocol.Error{Op: protocol.OpError, Code: protocol.Conflict, Message: why, Attachment: &newest})
 	b.put(&api.Close{Conn: id, Code: protocol.Conflict, Reason: why})
+}
+
+// maxMoveHellos is how many hellos a client may need for one move.
+const maxMoveHellos = 64
+
+// takeoverMessage describes an attachment at another broker. A client that moves counts on from its
+// own number. Another program leaves its first number to the broker, which takes the time in µs.
+func (s *session) takeoverMessage(attachment uint64) string {
+	if attachment > s.epoch.Attachment && attachment-s.epoch.Attachment <= maxMoveHellos {
+		return protocol.Moved
+	}
+	return protocol.TakenOver
 }
 
 // listed makes the session's set what hello lists. What it does not list has

@@ -51,7 +51,9 @@ func (m *metrics) told(message any) {
 	m.sent.Of(operation(message)).Inc()
 	switch e := message.(type) {
 	case *protocol.Error:
-		m.problems.Of(string(e.Code)).Inc()
+		if !isMove(e.Code, e.Message) {
+			m.problems.Of(string(e.Code)).Inc()
+		}
 	case *protocol.Reply:
 		if e.Error != nil {
 			m.problems.Of(string(e.Error.Code)).Inc()

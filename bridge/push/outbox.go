@@ -201,6 +201,8 @@ func (o *outbox) Close(code protocol.Code, reason string) {
 	why := string(code)
 	if code == "" {
 		why = "broker"
+	} else if isMove(code, reason) {
+		why = byMove
 	}
 	o.finish(ending{status: closeStatus(code), text: reason, reason: why})
 }

@@ -216,7 +216,7 @@ func (s *session) end() {
 	end := s.outbox.ended()
 	s.server.metrics.closed.Of(end.reason).Inc()
 	if s.hello.Load() {
-		s.logConnection("client disconnected", end.reason != byClient, "reason", end.reason)
+		s.logConnection("client disconnected", end.isFault(), "reason", end.reason)
 	}
 	s.server.config.Broker.Disconnect(s.conn, clientapi.Ending{Closed: end.reason == byClient && !s.hasGivenUp, Goodbye: s.goodbye})
 	s.server.metrics.sessions.Dec()
