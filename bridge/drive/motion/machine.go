@@ -8,7 +8,6 @@ import (
 	"slices"
 	"time"
 
-	"callboard/bridge/drive/sender"
 	"callboard/player"
 )
 
