@@ -1,4 +1,10 @@
 /** @typedef {import("./unread.js").Item} Item */
+/**
+ * @typedef {object} Turn a topic's wait for the program, which continues with each replacement
+ * @property {Item} item
+ * @property {ReturnType<typeof setTimeout>} timer
+ * @property {number} taken how many items the program had taken when it began
+ */
 
 /**
  * Keeps the waiting notifications of `keep: "latest"` subscriptions current. It releases one that has
@@ -8,8 +14,9 @@ export class Latest {
   #delay;
   #withdraw;
   #release;
-  /** @type {Map<string, {item: Item, timer: ReturnType<typeof setTimeout>}>} by topic */
+  /** @type {Map<string, Turn>} by topic */
   #waiting = new Map();
+  #taken = 0; // how many items with a topic the program has taken
 
   /**
    * @param {number} delay ms
@@ -25,26 +32,33 @@ export class Latest {
   /** @param {Item} item has just joined the queue, and may have been taken at once */
   queued(item) {
     if (!item.topic) return;
-    const older = this.#forget(item.topic);
+    const turn = this.#waiting.get(item.topic);
+    clearTimeout(turn?.timer);
+    const older = turn && !this.#isOverdue(turn) ? turn : undefined;
     const timer = setTimeout(() => this.#release(item), this.#delay);
     timer.unref?.(); // only Node has it
-    this.#waiting.set(item.topic, { item, timer });
-    if (older && this.#remove(older)) this.#release(item);
+    this.#waiting.set(item.topic, { item, timer, taken: older?.taken ?? this.#taken });
+    if (older && this.#remove(older.item)) this.#release(item);
   }
 
   /** @param {Item} item has reached a listener or was dropped, so it is no longer replaced */
   taken(item) {
-    if (item.topic && this.#waiting.get(item.topic)?.item === item) this.#forget(item.topic);
+    if (!item.topic) return;
+    this.#taken++;
+    const turn = this.#waiting.get(item.topic);
+    if (turn?.item === item) {
+      clearTimeout(turn.timer);
+      this.#waiting.delete(item.topic);
+    }
     item.topic = undefined;
   }
 
-  /** @param {string} topic */
-  #forget(topic) {
-    const newest = this.#waiting.get(topic);
-    this.#waiting.delete(topic);
-    clearTimeout(newest?.timer);
-    return newest?.item;
-  }
+  /**
+   * Whether the program has had more than a round of other topics. A replacement joins the end of
+   * the queue, so a slow program would otherwise only ever get the first robots of each step.
+   * @param {Turn} turn
+   */
+  #isOverdue(turn) { return this.#taken - turn.taken > this.#waiting.size; }
 
   /** @param {Item} item is removed if the next notification of its source can account for it */
   #remove(item) {

@@ -2,10 +2,19 @@
 
 import asyncio
 from collections.abc import Callable
+from typing import NamedTuple
 
 from .events import Notification
 from .queue import Item, Queue
 from .unread import Unread
+
+
+class _Turn(NamedTuple):
+    """A topic's wait for the program. It continues with each replacement."""
+
+    item: Item
+    timer: asyncio.TimerHandle
+    taken: int  # Latest._taken when it began
 
 
 class Latest:
@@ -16,26 +25,35 @@ class Latest:
         self._unread = unread
         self._delay = delay
         self._release = release
-        self._waiting: dict[object, tuple[Item, asyncio.TimerHandle]] = {}  # by topic
+        self._waiting: dict[object, _Turn] = {}  # by topic
+        self._taken = 0  # how many items with a topic the program has taken
 
     def queued(self, item: Item) -> None:
         """Takes an item with a topic that has just joined the queue."""
-        older = self._forget(item.topic)
-        self._waiting[item.topic] = (item, asyncio.get_running_loop().call_later(self._delay, self._release, item))
-        if older and self._remove(older):
+        older = self._waiting.get(item.topic)
+        if older:
+            older.timer.cancel()
+        timer = asyncio.get_running_loop().call_later(self._delay, self._release, item)
+        if not older or self._is_overdue(older):
+            self._waiting[item.topic] = _Turn(item, timer, self._taken)
+            return
+        self._waiting[item.topic] = _Turn(item, timer, older.taken)
+        if self._remove(older.item):
             self._release(item)
 
     def taken(self, item: Item) -> None:
-        newest = self._waiting.get(item.topic)
-        if newest and newest[0] is item:
-            self._forget(item.topic)
+        self._taken += 1
+        turn = self._waiting.get(item.topic)
+        if turn and turn.item is item:
+            turn.timer.cancel()
+            del self._waiting[item.topic]
 
-    def _forget(self, topic: object) -> Item | None:
-        if topic not in self._waiting:
-            return None
-        item, timer = self._waiting.pop(topic)
-        timer.cancel()
-        return item
+    def _is_overdue(self, turn: _Turn) -> bool:
+        """Reports whether the program has had more than a round of other topics.
+
+        A replacement joins the end of the queue, so a slow program would otherwise only ever get the first robots of each step.
+        """
+        return self._taken - turn.taken > len(self._waiting)
 
     def _remove(self, item: Item) -> bool:
         """Makes the next notification of its source account for it. A gap cannot."""
