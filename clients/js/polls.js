@@ -20,6 +20,7 @@ const longestTimer = 2 ** 31 - 1; // ms
 /** The requests read and wait. They bypass the command queue, and are repeated on each new connection. */
 export class Polls {
   #send;
+  #usingReserve;
   #counter = 0;
   /** @type {Map<string, Poll>} by ID */
   #unanswered = new Map();
@@ -28,8 +29,14 @@ export class Polls {
   #attachment = 0; // counts the client's connections
   #isAttached = false;
 
-  /** @param {(message: Request) => void} send */
-  constructor(send) { this.#send = send; }
+  /**
+   * @param {(message: Request) => void} send
+   * @param {(answer: Promise<unknown>) => Promise<unknown>} usingReserve that of the event queue
+   */
+  constructor(send, usingReserve) {
+    this.#send = send;
+    this.#usingReserve = usingReserve;
+  }
 
   /**
    * @param {Request} message
@@ -44,7 +51,7 @@ export class Polls {
     const abort = () => this.#fail(id, signal?.reason);
     signal?.addEventListener("abort", abort);
     try {
-      return await answer.promise;
+      return await this.#usingReserve(answer.promise);
     } finally {
       signal?.removeEventListener("abort", abort);
     }

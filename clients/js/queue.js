@@ -1,5 +1,9 @@
 import { Items } from "./unread.js";
 
+// The queue has this much more room while the program reads or waits.
+const reserveCount = 1 << 16;
+const reserveBytes = 64 << 20;
+
 /**
  * Events on their way to the program, one at a time. What a handler returns a
  * promise of is waited for; without one all happens as an event comes.
@@ -9,6 +13,7 @@ export class Queue {
   #items = new Items();
   #bytes = 0;
   #busy = false;
+  #callers = 0; // open reads and waits
   #drained = null; // called when half is free
   #maxCount;
   #maxBytes;
@@ -30,7 +35,23 @@ export class Queue {
   }
 
   /** Whether there is room for an item of that size. */
-  fits(size) { return this.lockstep || (this.length < this.#maxCount && (this.length === 0 || this.#bytes + size <= this.#maxBytes)); }
+  fits(size) { return this.lockstep || this.#hasReserve() || (this.length < this.#maxCount && (this.length === 0 || this.#bytes + size <= this.#maxBytes)); }
+
+  #hasReserve() { return this.#callers > 0 && this.length < this.#maxCount + reserveCount && this.#bytes < this.#maxBytes + reserveBytes; }
+
+  /**
+   * Awaits a call during which the program may be unable to take events.
+   * @param {Promise<unknown>} answer
+   */
+  async usingReserve(answer) {
+    this.#callers++;
+    this.#drained?.(); // a reconnect may be waiting for room
+    try {
+      return await answer;
+    } finally {
+      this.#callers--;
+    }
+  }
 
   /** Adds an item; false if there is no room. */
   push(item) {
@@ -61,9 +82,9 @@ export class Queue {
     return heir;
   }
 
-  /** Resolves when at most half of the room is taken. */
+  /** Resolves when at most half of the room is taken, or the reserve may be used and has room. */
   async half() {
-    while (this.length * 2 > this.#maxCount || this.#bytes * 2 > this.#maxBytes) {
+    while (!this.#hasReserve() && (this.length * 2 > this.#maxCount || this.#bytes * 2 > this.#maxBytes)) {
       await new Promise((resolve) => { this.#drained = resolve; });
     }
   }

@@ -39,7 +39,7 @@ export class Session {
   terms = new Terms();
   publisher = new Publisher(randomId());
   lease = new Lease((m) => this.send(m), (m) => this.#commands.date(m));
-  polls = new Polls((m) => this.send(m));
+  polls = new Polls((m) => this.send(m), (answer) => this.#queue.usingReserve(answer));
   /** @type {Lateness} */
   lateness;
   /** @type {Latest} */

@@ -7,6 +7,7 @@ from dataclasses import dataclass
 
 from .errors import CallboardError
 from .messages import Message, check_size
+from .queue import Queue
 
 ID_PREFIX = "~w"
 LEAST_OUTAGE = 1.0  # s without a broker that any request survives, so that a move ends none
@@ -37,8 +38,9 @@ class _Poll:
 
 
 class Polls:
-    def __init__(self, send: Callable[[Message], None]) -> None:
+    def __init__(self, send: Callable[[Message], None], queue: Queue) -> None:
         self._send = send
+        self._queue = queue
         self._numbers = itertools.count(1)
         self._unanswered: dict[str, _Poll] = {}  # by ID
         self._begun: set[str] = set()  # the names of the waits that a broker may have
@@ -54,7 +56,8 @@ class Polls:
         answer: asyncio.Future[object] = asyncio.get_running_loop().create_future()
         id = self._add(_Poll(message, answer, deadline))
         try:
-            return await answer
+            with self._queue.using_reserve():
+                return await answer
         finally:
             self._remove(id)
 

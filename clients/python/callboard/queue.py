@@ -1,8 +1,9 @@
 """Events on their way to the program."""
 
 import asyncio
+import contextlib
 from collections import deque
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from itertools import islice
 
@@ -10,7 +11,7 @@ from .belief import Revision
 from .events import Event, Stepped
 from .sequences import Sequence
 
-# The queue has this much more room for other events until the program listens.
+# The queue has this much more room for other events until the program listens, and while it reads or waits.
 RESERVE_COUNT = 1 << 16
 RESERVE_SIZE = 64 << 20
 
@@ -43,6 +44,7 @@ class Queue:
         self.lockstep = False  # lifts the limits, because a step must arrive whole
         self.listening = False  # the program has asked for an event
         self.keeps_backlog = False  # of a resumed client: unread notifications use the reserve, and are not acknowledged
+        self._callers = 0  # open reads and waits
         self._closed = False
         self._ready = asyncio.Event()
         self._drained = asyncio.Event()
@@ -52,8 +54,19 @@ class Queue:
         return self.lockstep or (count < self.max_count and (count == 0 or size <= self.max_size))
 
     def _has_reserve(self) -> bool:
+        is_needed = not self.listening or self._callers > 0
         # A gap may follow each unread notification.
-        return not self.listening and len(self._items) < 2 * self.max_count + RESERVE_COUNT and self._size < self.max_size + RESERVE_SIZE
+        return is_needed and len(self._items) < 2 * self.max_count + RESERVE_COUNT and self._size < self.max_size + RESERVE_SIZE
+
+    @contextlib.contextmanager
+    def using_reserve(self) -> Iterator[None]:
+        """Encloses a call during which the program may be unable to take events."""
+        self._callers += 1
+        self._drained.set()  # a reconnect may be waiting for room
+        try:
+            yield
+        finally:
+            self._callers -= 1
 
     def push(self, item: Item) -> bool:
         if not self.has_room(len(self._items), self._size + item.size) and not self._has_reserve():
@@ -102,9 +115,7 @@ class Queue:
         self._ready.set()
 
     async def half(self) -> None:
-        """Waits until at most half of the room is taken, unless nobody listens and the reserve has room."""
-        if self._has_reserve():
-            return
-        while len(self._items) * 2 > self.max_count or self._size * 2 > self.max_size:
+        """Waits until at most half of the room is taken, unless the reserve may be used and has room."""
+        while not self._has_reserve() and (len(self._items) * 2 > self.max_count or self._size * 2 > self.max_size):
             self._drained.clear()
             await self._drained.wait()

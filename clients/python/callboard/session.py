@@ -48,7 +48,7 @@ class Session:
         self._unread = Unread(queue, config.ack_bytes)
         self.latest = Latest(queue, self._unread, config.ack_delay, self._release_overdue)
         self.lateness = Lateness()
-        self.polls = Polls(self.send)
+        self.polls = Polls(self.send, queue)
         self._connection: Connection | None = None
         self._welcomed: Callable[[], None] = lambda: None
         self._robots = Robots(config.resume or State())
