@@ -84,6 +84,8 @@ func (l *live) step(ctx context.Context) (*Step, error) {
 		switch arrivals, pending, err := l.state(); {
 		case err != nil:
 			return nil, err
+		case arrivals != before && l.isReplaying(): // more of the timestamp may follow
+			due = time.Now().Add(stepIdle)
 		case pending && arrivals == before, !time.Now().Before(due):
 			return l.finish(), nil
 		}
@@ -108,11 +110,17 @@ func (l *live) hasWholeStep() bool {
 	return l.replay.hasWholeStep()
 }
 
+func (l *live) isReplaying() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.replay.isReplaying()
+}
+
 func (l *live) state() (arrivals uint64, pending bool, err error) {
 	refusal := l.drive.refused()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.arrivals, len(l.pending)+len(l.replay.queued) > 0, cmp.Or(refusal, l.err)
+	return l.arrivals, len(l.pending) > 0 || l.replay.hasLiveStep(), cmp.Or(refusal, l.err)
 }
 
 func (l *live) finish() *Step {

@@ -24,6 +24,8 @@ type replay struct {
 	isAsking bool
 	askedAt  time.Time
 
+	hasNotified bool // the first notification has come
+
 	queued     []*Notification
 	received   map[string]uint64 // the last seq, by source
 	progressAt time.Time         // of the last notification or change of state
@@ -37,6 +39,10 @@ func (r *replay) isReplaying() bool {
 }
 
 func (r *replay) add(n *Notification) {
+	if !r.hasNotified {
+		r.hasNotified = true
+		r.askedAt = time.Time{} // its robot decides the state, so the next list is due
+	}
 	r.queued = append(r.queued, n)
 	r.received[n.Source] = n.Seq
 	r.progressAt = time.Now()
@@ -59,9 +65,19 @@ func (r *replay) isFull() bool {
 	if len(r.queued) < readAhead {
 		return false
 	}
-	spansSteps := r.queued[0].Time != r.queued[len(r.queued)-1].Time
-	return spansSteps || len(r.queued) >= maxStepSize
+	return r.spansSteps() || len(r.queued) >= maxStepSize
 }
+
+// hasLiveStep reports whether a short silence completes a step of the queued notifications.
+// It does not while the awaited answer could divide or merge them.
+func (r *replay) hasLiveStep() bool {
+	if len(r.queued) == 0 || r.isReplaying() {
+		return false
+	}
+	return !r.isAsking || !r.spansSteps()
+}
+
+func (r *replay) spansSteps() bool { return r.queued[0].Time != r.queued[len(r.queued)-1].Time }
 
 // fill moves the next notifications into a step.
 func (r *replay) fill(step *Step) {
