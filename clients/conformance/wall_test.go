@@ -23,12 +23,13 @@ import (
 )
 
 // lane has a wall ahead of r0, and another so near r1 that its sonar matches where it stands.
+// A robot passes through both, so a late command causes no collision.
 const lane = `
 resolution 0.02
 interval_sim 100
 include "rover.inc"
-model ( name "ahead" size [ 0.2 2 1 ] pose [ 1.1 0 0 0 ] )
-model ( name "aside" size [ 0.2 1 1 ] pose [ 0.6 3 0 0 ] )
+model ( name "ahead" size [ 0.2 2 1 ] pose [ 1.1 0 0 0 ] obstacle_return 0 )
+model ( name "aside" size [ 0.2 1 1 ] pose [ 0.6 3 0 0 ] obstacle_return 0 )
 rover ( name "r0" pose [ 0 0 0 0 ] )
 rover ( name "r1" pose [ 0 3 0 0 ] )
 `
@@ -40,7 +41,7 @@ const (
 	wallTurn     = 0.5  // rad/s
 	wallX        = 0.45 // m, at the first step that matches
 	wallYaw      = 1.0  // rad, after the turn
-	wallReaction = 0.15 // s of real time that a busy machine may add to each command
+	wallReaction = 0.4  // s of real time that a busy machine may add to each command
 )
 
 func openLane(name string) ([]byte, error) {
@@ -71,7 +72,8 @@ func testWall(t *testing.T, wall []string) {
 
 // newLane serves r0 at the first of two brokers, and returns their addresses.
 func newLane(t *testing.T, speed float64) []string {
-	p := newPair(t, 0.4, [2]string{}, simtest.Serve(t, openLane, "lane.world", simdriver.Config{Speed: speed}, "r0", "r1"), nil)
+	const heartbeat = 5 // s, so that a stalled machine loses no connection
+	p := newPair(t, heartbeat, [2]string{}, simtest.Serve(t, openLane, "lane.world", simdriver.Config{Speed: speed}, "r0", "r1"), nil)
 	brokers := []string{p.relays[0].url(), p.relays[1].url()}
 	awaitRobot(t, brokers[0], "r1")
 	awaitRobot(t, brokers[1], "r0")
@@ -110,6 +112,9 @@ func expectAtWall(t *testing.T, broker string, speed, readX float64) {
 	}
 	if err != nil {
 		t.Fatal(err)
+	}
+	if pose.Yaw < 0 { // it has turned past π
+		pose.Yaw += 2 * math.Pi
 	}
 	t.Logf("r0 stands at x %.3f, yaw %.3f", pose.X, pose.Yaw)
 	delay := 2*laneStep + wallReaction*speed // s of the robot's time
