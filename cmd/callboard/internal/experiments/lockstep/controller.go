@@ -352,7 +352,8 @@ func (c *Controller) Await(ctx context.Context) error {
 	defer timer.Stop()
 	var hintDue, settled <-chan time.Time
 	exited := c.process.exited
-	for !c.mayAdvance(exited == nil) {
+	hasExited := false
+	for !c.mayAdvance(hasExited) {
 		if len(c.waiters.open) > 0 {
 			settled = time.After(c.waiters.patience())
 		}
@@ -382,7 +383,8 @@ func (c *Controller) Await(ctx context.Context) error {
 			if err := cmp.Or(ctx.Err(), c.exited()); err != nil || c.stepped.Done {
 				return err
 			}
-			exited = nil // its robots stop when its connections have ended
+			exited = nil
+			hasExited = true // its robots stop when its connections have ended
 		case <-timer.C:
 			return c.hung()
 		case <-ctx.Done():
@@ -440,7 +442,7 @@ func (c *Controller) exited() error {
 	case c.stepped.Done:
 		message += " after the last step"
 	case c.stepper != nil || c.now > 0 || c.waiters.hasAny:
-		message += fmt.Sprintf(" at %.6g s, before the end of the run", c.stepped.Time)
+		message += fmt.Sprintf(" at %.13g s, before the end of the run", c.stepped.Time)
 	case !state.Success():
 		message += " before its first step"
 	case !c.welcomed:
@@ -463,13 +465,13 @@ func (c *Controller) hung() error {
 	case c.isEventLoop():
 		message = fmt.Sprintf("the controller connected but did nothing within %v; %s", limit, startHint)
 	case c.stepper == nil && c.waiters.hasAny:
-		message = fmt.Sprintf("the controller hung at %.6g s: it neither waited nor exited for %v", c.stepped.Time, limit)
+		message = fmt.Sprintf("the controller hung at %.13g s: it neither waited nor exited for %v", c.stepped.Time, limit)
 	case c.stepper == nil:
 		message = fmt.Sprintf("the controller connected but sent no step within %v; %s", limit, stepHint)
 	case c.clients[c.stepper.conn] == nil:
-		message = fmt.Sprintf("the controller disconnected at %.6g s and did not exit within %v", c.stepped.Time, limit)
+		message = fmt.Sprintf("the controller disconnected at %.13g s and did not exit within %v", c.stepped.Time, limit)
 	default:
-		message = fmt.Sprintf("the controller hung at %.6g s: it sent no step for %v", c.stepped.Time, limit)
+		message = fmt.Sprintf("the controller hung at %.13g s: it sent no step for %v", c.stepped.Time, limit)
 	}
 	return &Failure{Timeout: true, Message: message, Stderr: c.process.stop()}
 }

@@ -28,7 +28,7 @@ func (e *eventLoop) hasBegun() bool { return e.acted || e.firstStepDue != nil }
 // noteFirstStep precedes the first step message. Until then, the controller could be taken for an event loop.
 func (c *Controller) noteFirstStep() {
 	if c.stepped.Time > 0 {
-		c.eventLoop.warning = fmt.Sprintf("the world ran for %.6g s before the controller's first step; subscribe and command only when it is ready to step", c.stepped.Time)
+		c.eventLoop.warning = fmt.Sprintf("the world ran for %.13g s before the controller's first step; subscribe and command only when it is ready to step", c.stepped.Time)
 	}
 }
 

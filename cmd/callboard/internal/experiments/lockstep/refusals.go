@@ -54,7 +54,7 @@ func (r *refusals) add(code protocol.Code, message string) {
 		return
 	}
 	if r.count++; r.count == 1 {
-		r.first = fmt.Sprintf("at %.6g s: %s: %s", r.now, code, message)
+		r.first = fmt.Sprintf("at %.13g s: %s: %s", r.now, code, message)
 	}
 }
 

@@ -56,7 +56,7 @@ func (w *waiters) patience() time.Duration {
 // noteCall precedes a command, read or wait. The world has not waited for it if the open calls were enough.
 func (c *Controller) noteCall() {
 	if c.waiters.isComplete() && c.config.Pace == nil && c.waiters.warning == "" {
-		c.waiters.warning = fmt.Sprintf("the run may not repeat: at %.6g s, the controller made a call while another of its calls was advancing the world", c.stepped.Time)
+		c.waiters.warning = fmt.Sprintf("the run may not repeat: at %.13g s, the controller made a call while another of its calls was advancing the world", c.stepped.Time)
 	}
 }
 
