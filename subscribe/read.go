@@ -31,6 +31,7 @@ type Present struct {
 func (m *Matcher) NewReader(expressions map[string]string, allowed []string) (*Reader, *protocol.Problem) {
 	sub, problem := m.CompileFor(protocol.Subscription{ID: protocol.OpRead, Condition: "true", Select: expressions}, allowed)
 	if problem != nil {
+		problem.Message = withoutName(problem.Message, expressions)
 		return nil, problem
 	}
 	for _, sel := range sub.selected {
@@ -46,7 +47,21 @@ func (m *Matcher) NewReader(expressions map[string]string, allowed []string) (*R
 func (x *Reader) Cost() int { return x.sub.Cost() }
 
 // Warnings lists the likely mistakes in the expressions.
-func (x *Reader) Warnings() []string { return x.sub.Warnings() }
+func (x *Reader) Warnings() []string {
+	all := x.sub.Warnings()
+	for i, warning := range all {
+		all[i] = withoutName(warning, x.sub.Spec.Select)
+	}
+	return all
+}
+
+// withoutName drops the name of the only expression from a message, because a library has made that up.
+func withoutName(message string, expressions map[string]string) string {
+	if len(expressions) != 1 {
+		return message
+	}
+	return strings.TrimPrefix(message, "select "+sorting.Keys(expressions)[0]+": ")
+}
 
 // Subscription returns a subscription whose first match has the values, unless that is a blind
 // state. It returns nil if Session.Read can do without: only subscriptions start ticks and open topics.

@@ -42,12 +42,16 @@ func (b *blindness) remark() string {
 }
 
 func describe(cause protocol.BlindCause) string {
+	return "blind for " + listRobots(cause.Robots) + ": " + cause.Message
+}
+
+func listRobots(robots []string) string {
 	const maxShown = 5
-	robots := strings.Join(cause.Robots[:min(len(cause.Robots), maxShown)], ", ")
-	if more := len(cause.Robots) - maxShown; more > 0 {
-		robots += fmt.Sprintf(" and %d more", more)
+	text := strings.Join(robots[:min(len(robots), maxShown)], ", ")
+	if more := len(robots) - maxShown; more > 0 {
+		text += fmt.Sprintf(" and %d more", more)
 	}
-	return "blind for " + robots + ": " + cause.Message
+	return text
 }
 
 // awaitedRobots returns the named robots that are blind, and that may only be starting.

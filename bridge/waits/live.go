@@ -129,11 +129,13 @@ func (s *Set) countTime(ctx context.Context, w *wait, lookedAt *time.Time) (paus
 		return clockInterval
 	}
 	var look subscribe.RobotClock
+	var err error
 	if robot != "" {
-		look, _ = s.look(ctx, robot) // a robot that cannot be asked has no time
+		look, err = s.look(ctx, robot) // a robot that cannot be asked has no time
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	w.isUnknown = w.spec.Names(robot) && err != nil && protocol.ProblemOf(err).Code == protocol.NotFound
 	if look.HasRead {
 		w.noteRead(robot)
 	}

@@ -120,9 +120,12 @@ func (o outbox) noteRobot(m *protocol.Robot) {
 	case m.State == protocol.RobotOverflow && o.covers(m.Robot) && o.needsEveryMatch():
 		o.failWith(fail(protocol.CodeLost, "readings of %s were lost, so a match may be missing", m.Robot))
 	case hasLeft && o.cursor.HasRead[m.Robot] && !o.isSleep() && !o.spec.AllowBlind: // it may be too brief for a blind message
-		o.failWith(o.blindError(m.Robot, "the robot is away"))
+		o.failWith(o.blindError(m.Robot, "the robot or its broker has gone away"))
 	default:
 		maps.Copy(o.cursor.Seen, m.Seen)
+	}
+	if m.State == protocol.RobotUp && m.Device == "" && o.covers(m.Robot) && !o.isSleep() && !slices.Contains(o.returned, m.Robot) {
+		o.returned = append(o.returned, m.Robot)
 	}
 }
 

@@ -28,6 +28,7 @@ type World interface {
 	// Elapsed is the simulated time since the run began.
 	Elapsed() time.Duration
 	IsOver() bool
+	Has(robot string) bool
 	HasRead(robot string) bool
 	Read(robot string, x *subscribe.Reader) (subscribe.Present, error)
 	// IsDriving reports whether a velocity of the program moves a robot.
@@ -117,6 +118,7 @@ func (w *wait) followWorld(world World) {
 		w.noteLook(robot, world.HasRead(robot), false) // a run reports blindness after each step
 	}
 	w.reviewBlindness(world.IsDriving)
+	w.isUnknown = w.firstNamed() != "" && !world.Has(w.firstNamed())
 	w.cursor.Clock.count(subscribe.RobotClock{Time: world.Elapsed().Seconds(), IsKnown: true}, 0)
 	if w.spec.Timeout != nil && w.cursor.Clock.hasReached(*w.spec.Timeout) && (world.Elapsed() > 0 || w.isSleep()) {
 		w.timeOut()

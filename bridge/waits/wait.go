@@ -34,6 +34,8 @@ type wait struct {
 	warnings   []string       // that the client has yet to get
 	fault      error          // follows the inbox
 	isOver     bool           // likewise: its time has passed
+	returned   []string       // the robots of which the client has yet to learn that they were away
+	isUnknown  bool           // no broker knew the robot of its clock at the last look
 	timed      []string       // the other robots that have a timer
 	onFault    func()         // is called when the client gets the fault; nil: nothing is
 	heldAt     *time.Duration // in a run, the step at which it may not answer
@@ -96,6 +98,8 @@ func (w *wait) failWith(err error) {
 func (w *wait) timeOut() {
 	isUnheard := len(w.cursor.HasRead) == 0 && w.firstNamed() != "" && !w.isSleep()
 	switch {
+	case w.isSleep() && w.isUnknown && len(w.cursor.HasRead) == 0:
+		w.failWith(fail(protocol.NotFound, "no robot is named %q", w.firstNamed()))
 	case isUnheard:
 		w.failWith(fail(protocol.CodeTimeout, "%s has sent no reading within %g s", w.firstNamed(), *w.spec.Timeout))
 	case w.spec.Once:
@@ -126,6 +130,10 @@ func (w *wait) hasNews() bool { return w.inbox.isReady() || w.hasEnded() }
 func (w *wait) answer(now time.Time) {
 	reply := w.pending
 	w.pending = nil
+	if w.returned != nil {
+		w.warnings = append(w.warnings, fmt.Sprintf("`%s` was not tested for %s during an outage, so matches may be missing", w.spec.Condition, listRobots(w.returned)))
+		w.returned = nil
+	}
 	matches, firstArrived := w.inbox.take(w.cursor.Num)
 	if matches == nil && w.fault != nil && w.warnings == nil {
 		if w.onFault != nil {

@@ -105,6 +105,8 @@ func (m *Machine) latestVelocity(owner string) (isRunning bool, end *velocityEnd
 		case c == nil || c.Kind != Velocity || ownerOf(c.From) != owner:
 		case d.due != "":
 			end = new(m.endOf(d))
+		case c.limitedBy != nil && c.Twist == Twist{}: // it stays reduced when the limit ends
+			end = &velocityEnd{velocity: c, reason: Limited, rules: c.limitedBy}
 		case c.NeedsProgram():
 			return true, nil
 		default:

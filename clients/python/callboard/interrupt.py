@@ -1,22 +1,32 @@
-"""Lets Ctrl-C end a program without a traceback."""
+"""Lets Ctrl-C, or the end of a run, end a program without a traceback."""
 
 import asyncio
 import sys
 from collections.abc import Callable
 from types import TracebackType
 
+from .errors import CallboardError
+
 type Hook = Callable[[type[BaseException], BaseException, TracebackType | None], object]
 
 
 class _QuietHook:
-    """A sys.excepthook that prints nothing for KeyboardInterrupt."""
+    """A sys.excepthook that prints nothing for KeyboardInterrupt, and one line for the end of a run."""
 
     def __init__(self, previous: Hook) -> None:
         self._previous = previous
 
     def __call__(self, kind: type[BaseException], error: BaseException, trace: TracebackType | None) -> None:
-        if not isinstance(error, KeyboardInterrupt):
+        if _is_end_of_run(error):
+            print("callboard: the run is over", file=sys.stderr)
+        elif not isinstance(error, KeyboardInterrupt):
             self._previous(kind, error, trace)
+
+
+def _is_end_of_run(error: BaseException | None) -> bool:
+    if isinstance(error, BaseExceptionGroup):
+        return all(_is_end_of_run(one) for one in error.exceptions)
+    return isinstance(error, CallboardError) and error.code == "ended"
 
 
 def silence_interrupt(error: BaseException | None) -> None:
@@ -24,6 +34,6 @@ def silence_interrupt(error: BaseException | None) -> None:
 
     The program can still catch KeyboardInterrupt, and otherwise dies of the signal. `python -X dev` keeps the traceback.
     """
-    is_interrupt = isinstance(error, KeyboardInterrupt | asyncio.CancelledError)
+    is_interrupt = isinstance(error, KeyboardInterrupt | asyncio.CancelledError) or _is_end_of_run(error)
     if is_interrupt and not sys.flags.dev_mode and not isinstance(sys.excepthook, _QuietHook):
         sys.excepthook = _QuietHook(sys.excepthook)

@@ -282,6 +282,33 @@ func TestWaitRaisesAFault(t *testing.T) {
 			s.Fatalf("the error is %v; expected blind or lost", err)
 		}
 	})
+	inLane(t, "a fleet's monitor logs a restart", laneSettings{}, func(s *lane) {
+		restarted := make(chan struct{})
+		time.AfterFunc(3*time.Second, func() {
+			defer close(restarted)
+			s.source.Stop()
+			s.source.Start()
+		})
+		log := s.NewLog("monitor")
+		monitor, err := s.Connect(s.Context(), callboard.Config{Brokers: []string{s.edge.WebSocketURL()}, Logger: log.Logger()})
+		s.Must(err)
+		defer monitor.Close()
+		for _, err := range monitor.Watch(s.Context(), anyBumped) {
+			s.Must(err)
+		}
+		<-restarted
+		if !strings.Contains(log.String(), "during an outage") {
+			s.Fatal("the outage was not logged")
+		}
+	})
+	limit := "[[rule]]\nname = \"near\"\nwhen = \"laser.front < 4\"\nlimit = { forward = 0 }\n"
+	inLane(t, "a limit stops the robot", laneSettings{brokers: limit}, func(s *lane) {
+		s.drive(s.program, 0.5)
+		wantError(s.Rig, s.program.waitUntil(nearWall), protocol.CodeInterrupted, "rule near")
+	})
+	inLane(t, "a sleep names no robot that exists", laneSettings{}, func(s *lane) {
+		wantError(s.Rig, s.program.Sleep(s.Context(), "ro", time.Second), protocol.NotFound, `"ro"`)
+	})
 	inLane(t, "a reload removes the robot", laneSettings{}, func(s *lane) {
 		time.AfterFunc(2*time.Second, func() {
 			s.Edit(s.source.File, s.player.Table("r0"), "")

@@ -152,8 +152,10 @@ func (w world) Elapsed() time.Duration { return w.waiters.elapsed }
 
 func (w world) IsOver() bool { return w.stepped.Done }
 
+func (w world) Has(robot string) bool { return w.byName[robot] != nil }
+
 func (w world) HasRead(robot string) bool {
-	return w.byName[robot] != nil && w.byName[robot].session.Stats().Readings > 0
+	return w.Has(robot) && w.byName[robot].session.Stats().Readings > 0
 }
 
 func (w world) Read(robot string, x *subscribe.Reader) (subscribe.Present, error) {
