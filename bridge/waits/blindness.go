@@ -14,6 +14,20 @@ type blindness struct {
 	causes   []protocol.BlindCause
 	isLogged bool            // the program has been warned of them
 	hasLeft  map[string]bool // the named robots that are known to have sent a reading before they were away
+	hasSeen  map[string]bool // the robots that have had a state which was not blind
+}
+
+// noteState takes a match, or nil, and reports whether it is a blind state after one that was not.
+func (b *blindness) noteState(match *protocol.Notify) (isLapse bool) {
+	if match == nil || match.Subscriptions[0].State == nil {
+		return false
+	}
+	if match.Subscriptions[0].Blind {
+		return b.hasSeen[match.Robot]
+	}
+	b.hasSeen = orEmpty(b.hasSeen)
+	b.hasSeen[match.Robot] = true
+	return false
 }
 
 func (b *blindness) replace(causes []protocol.BlindCause) {
@@ -86,15 +100,14 @@ func (w *wait) reviewBlindness(isDriven func(robot string) bool) {
 	}
 }
 
-// reviewStates ends the wait at a state that is false only because of blindness, which may precede its report.
+// reviewStates ends the wait at a state that has become false only because of blindness, which may precede
+// its report. A robot whose first state is blind may only be starting.
 func (w *wait) reviewStates(isDriven func(robot string) bool) {
 	if w.spec.Trigger != protocol.TriggerChange || w.spec.AllowBlind || w.isRead() {
 		return
 	}
-	isHidingAFault := func(n *protocol.Notify) bool {
-		return n.Subscriptions[0].Blind && (w.cursor.HasRead[n.Robot] || isDriven(n.Robot))
-	}
-	if state := w.inbox.cutAt(isHidingAFault); state != nil {
+	isNeeded := func(robot string) bool { return w.spec.Names(robot) || isDriven(robot) }
+	if state := w.inbox.cutAt(isNeeded); state != nil {
 		w.fault = cmp.Or(w.fault, w.blindError(state.Robot, "an input is missing or invalid"))
 	}
 }

@@ -55,8 +55,5 @@ func (c *clock) hasReached(seconds float64) bool {
 	return c.Elapsed >= seconds-slack
 }
 
-// isOver reports whether a live wait has lasted for some seconds. As long as the timer is right, only that
-// decides, because it is in order with the matches.
-func (c *clock) isOver(seconds float64) bool {
-	return c.HasRung && c.HasLooked && !c.MayBeEarly || c.MayBeLate && c.hasReached(seconds)
-}
+// isRung reports whether a timer that can be trusted has become true. It is in order with the matches.
+func (c *clock) isRung() bool { return c.HasRung && c.HasLooked && !c.MayBeEarly }

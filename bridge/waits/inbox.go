@@ -22,6 +22,7 @@ type item struct {
 	seq     uint64
 	match   *protocol.Notify // nil: there is nothing for the program
 	arrived time.Time
+	isLapse bool // its state is blind, and an earlier one of its robot was not
 }
 
 // inbox holds what a wait has received and its client has not been given. The broker's window bounds it.
@@ -119,14 +120,14 @@ func (in *inbox) dropSource(source string) {
 	})
 }
 
-// cutAt removes the first match that meets a test, and all later items. It returns that match, or nil.
-func (in *inbox) cutAt(test func(*protocol.Notify) bool) *protocol.Notify {
+// cutAt removes the first lapse of a robot that meets a test, and all later items. It returns that match, or nil.
+func (in *inbox) cutAt(test func(robot string) bool) *protocol.Notify {
 	matches := 0
 	for i, it := range in.items {
 		if it.match == nil {
 			continue
 		}
-		if test(it.match) {
+		if it.isLapse && test(it.match.Robot) {
 			in.items = in.items[:i]
 			in.matches = matches
 			return it.match

@@ -146,8 +146,11 @@ func (s *Set) countTime(ctx context.Context, w *wait, lookedAt *time.Time) (paus
 	}
 	clock.count(look, time.Since(*lookedAt))
 	*lookedAt = time.Now()
-	w.reviewTime()
-	if look.IsKnown || w.spec.Timeout == nil {
+	if w.spec.Timeout == nil {
+		return clockInterval
+	}
+	s.reviewTime(w)
+	if look.IsKnown {
 		return clockInterval
 	}
 	if len(w.timed) > 0 {
@@ -155,6 +158,22 @@ func (s *Set) countTime(ctx context.Context, w *wait, lookedAt *time.Time) (paus
 		w.timed = w.timed[1:]
 		return 0
 	}
-	left := *w.spec.Timeout - clock.Elapsed
-	return time.Duration(min(max(left, 0.001), clockInterval.Seconds()) * float64(time.Second))
+	if left := *w.spec.Timeout - clock.Elapsed; left > 0 && left < clockInterval.Seconds() {
+		return time.Duration(left*float64(time.Second)) + time.Microsecond
+	}
+	return clockInterval
+}
+
+// reviewTime ends a wait by its timer, or by its counted time if the timer may be late. It requires w.mu.
+func (s *Set) reviewTime(w *wait) {
+	clock := &w.cursor.Clock
+	hasReached := clock.hasReached(*w.spec.Timeout)
+	isKeepingUp := w.pending != nil && w.inbox.matches == 0 // otherwise earlier matches may wait at the broker
+	if clock.isRung() || hasReached && clock.MayBeLate && (isKeepingUp || w.inbox.keepsLatest) {
+		w.timeOut()
+	}
+	// A short dropout restarts the timer unseen. But a slow link also delays it, along with the last matches.
+	if hasReached && (w.isSleep() || s.config.IsDriving(clock.Robot)) {
+		clock.MayBeLate = true
+	}
 }

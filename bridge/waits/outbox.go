@@ -27,7 +27,8 @@ func (o outbox) update(change func()) {
 
 func (o outbox) Notify(n protocol.Notify, _ time.Time) {
 	o.update(func() {
-		o.inbox.add(item{source: n.Source, seq: n.Seq, match: matchOf(n), arrived: time.Now()})
+		match := matchOf(n)
+		o.inbox.add(item{source: n.Source, seq: n.Seq, match: match, arrived: time.Now(), isLapse: o.blindness.noteState(match)})
 		for _, m := range n.Subscriptions {
 			if !m.Blind && n.Source != protocol.Corrections {
 				o.noteRead(n.Robot)
@@ -49,7 +50,9 @@ func (o outbox) noteTimer(robot string, hasRung bool) {
 		o.timed = append(o.timed, robot)
 	}
 	clock.HasRung = clock.HasRung || hasRung && clock.Robot == robot
-	o.reviewTime()
+	if clock.isRung() {
+		o.timeOut()
+	}
 }
 
 func (o outbox) NotifySoon(n protocol.Notify, decoded time.Time) { o.Notify(n, decoded) }

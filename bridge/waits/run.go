@@ -25,8 +25,10 @@ type Run interface {
 
 // World is a run between two steps.
 type World interface {
-	// Elapsed is the simulated time since the run began.
-	Elapsed() time.Duration
+	// Steps counts those that the world has made.
+	Steps() int64
+	// TimeOf returns a robot's time in s since the run began, or for "" the run's.
+	TimeOf(robot string) float64
 	IsOver() bool
 	Has(robot string) bool
 	HasRead(robot string) bool
@@ -39,9 +41,9 @@ type World interface {
 
 // runState belongs to the run's goroutine, apart from finished, which Set.mu guards.
 type runState struct {
-	reviewedAt time.Duration
-	readAt     time.Duration
-	read       map[readKey]bool // at that time
+	reviewedAt int64            // a step
+	readAt     int64            // a step
+	read       map[readKey]bool // in that step
 	finished   []*wait          // of reads; the run's goroutine cannot end a session
 }
 
@@ -65,8 +67,8 @@ func (s *Set) poll(w *wait, world World) bool {
 	if w.pending == nil {
 		return true
 	}
-	if w.spec.Once && !w.isRead() && w.cursor.Clock.Time == nil && s.run.repeat(strings.Join(w.spec.Robots, " "), "until "+w.spec.Condition, world.Elapsed()) {
-		w.heldAt = new(world.Elapsed())
+	if w.spec.Once && !w.isRead() && w.cursor.Clock.Time == nil && s.run.repeat(strings.Join(w.spec.Robots, " "), "until "+w.spec.Condition, world.Steps()) {
+		w.heldAt = new(world.Steps())
 	}
 	w.followWorld(world)
 	s.review(w, world.IsDriving)
@@ -76,7 +78,7 @@ func (s *Set) poll(w *wait, world World) bool {
 	} else if world.IsOver() && w.fault == nil {
 		w.isOver = true
 	}
-	isHeld := w.heldAt != nil && *w.heldAt == world.Elapsed() && !world.IsOver()
+	isHeld := w.heldAt != nil && *w.heldAt == world.Steps() && !world.IsOver()
 	if isHeld || !w.hasNews() && w.warnings == nil {
 		return false
 	}
@@ -91,10 +93,10 @@ func (s *Set) reviewOthers(polled *wait, world World) {
 			s.interruptions.add(protocol.Interrupted{Robot: v.Robot, Reason: v.Interruption})
 		}
 	}
-	if s.run.reviewedAt == world.Elapsed() {
+	if s.run.reviewedAt == world.Steps() {
 		return
 	}
-	s.run.reviewedAt = world.Elapsed()
+	s.run.reviewedAt = world.Steps()
 	s.mu.Lock()
 	all := slices.Collect(maps.Values(s.open))
 	s.mu.Unlock()
@@ -119,8 +121,8 @@ func (w *wait) followWorld(world World) {
 	}
 	w.reviewBlindness(world.IsDriving)
 	w.isUnknown = w.firstNamed() != "" && !world.Has(w.firstNamed())
-	w.cursor.Clock.count(subscribe.RobotClock{Time: world.Elapsed().Seconds(), IsKnown: true}, 0)
-	if w.spec.Timeout != nil && w.cursor.Clock.hasReached(*w.spec.Timeout) && (world.Elapsed() > 0 || w.isSleep()) {
+	w.cursor.Clock.count(subscribe.RobotClock{Time: world.TimeOf(w.firstNamed()), IsKnown: true}, 0)
+	if w.spec.Timeout != nil && w.cursor.Clock.hasReached(*w.spec.Timeout) && (world.Steps() > 0 || w.isSleep()) {
 		w.timeOut()
 	}
 }
@@ -134,16 +136,16 @@ func (s *Set) readInRun(m protocol.Read, answer clientapi.Answer) error {
 	if spec := x.Subscription(); spec != nil {
 		return s.readByWaitInRun(m, &clientapi.NeedsSubscription{Subscription: *spec}, answer)
 	}
-	var askedAt *time.Duration
+	var askedAt *float64
 	return s.config.Run.Await([]string{m.Robot}, func(world World) bool {
 		if askedAt == nil {
-			askedAt = new(world.Elapsed())
+			askedAt = new(world.TimeOf(m.Robot))
 		}
 		if world.IsOver() {
 			answer(nil, ErrEnded)
 			return true
 		}
-		if s.run.isRepeated(m, world.Elapsed()) {
+		if s.run.isRepeated(m, world.Steps()) {
 			return false
 		}
 		present, err := world.Read(m.Robot, x)
@@ -151,10 +153,10 @@ func (s *Set) readInRun(m protocol.Read, answer clientapi.Answer) error {
 			answer(nil, err)
 			return true
 		}
-		if present.Lack.Cause != "" && present.IsUnsettled && world.Elapsed()-*askedAt < blind.Allowance {
+		if present.Lack.Cause != "" && present.IsUnsettled && world.TimeOf(m.Robot)-*askedAt < blind.Allowance.Seconds() {
 			return false
 		}
-		s.run.noteRead(m, world.Elapsed())
+		s.run.noteRead(m, world.Steps())
 		answer(robots.ResultOfRead(m.Robot, x, present))
 		return true
 	})
@@ -191,10 +193,10 @@ func (s *Set) awaitUnreadStep(m protocol.Read) error {
 		switch {
 		case world.IsOver():
 			reached <- ErrEnded
-		case s.run.isRepeated(m, world.Elapsed()):
+		case s.run.isRepeated(m, world.Steps()):
 			return false
 		default:
-			s.run.noteRead(m, world.Elapsed())
+			s.run.noteRead(m, world.Steps())
 			reached <- nil
 		}
 		return true
@@ -222,25 +224,25 @@ func (s *Set) closeFinishedReads() {
 }
 
 // isRepeated reports whether the program has read all these expressions in the present step.
-func (r *runState) isRepeated(m protocol.Read, now time.Duration) bool {
+func (r *runState) isRepeated(m protocol.Read, step int64) bool {
 	for _, expression := range m.Select {
-		if r.readAt != now || !r.read[readKey{m.Robot, expression}] {
+		if r.readAt != step || !r.read[readKey{m.Robot, expression}] {
 			return false
 		}
 	}
 	return true
 }
 
-func (r *runState) noteRead(m protocol.Read, now time.Duration) {
+func (r *runState) noteRead(m protocol.Read, step int64) {
 	for _, expression := range m.Select {
-		r.repeat(m.Robot, expression, now)
+		r.repeat(m.Robot, expression, step)
 	}
 }
 
 // repeat notes a question, and reports whether the program has asked it before in the present step.
-func (r *runState) repeat(robot, expression string, now time.Duration) bool {
-	if r.readAt != now || r.read == nil {
-		r.readAt = now
+func (r *runState) repeat(robot, expression string, step int64) bool {
+	if r.readAt != step || r.read == nil {
+		r.readAt = step
 		r.read = map[readKey]bool{}
 	}
 	key := readKey{robot, expression}

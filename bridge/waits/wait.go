@@ -31,14 +31,14 @@ type wait struct {
 	pending    clientapi.Answer // of the open request; nil: there is none
 	isWelcomed bool
 	blindness  blindness
-	warnings   []string       // that the client has yet to get
-	fault      error          // follows the inbox
-	isOver     bool           // likewise: its time has passed
-	returned   []string       // the robots of which the client has yet to learn that they were away
-	isUnknown  bool           // no broker knew the robot of its clock at the last look
-	timed      []string       // the other robots that have a timer
-	onFault    func()         // is called when the client gets the fault; nil: nothing is
-	heldAt     *time.Duration // in a run, the step at which it may not answer
+	warnings   []string // that the client has yet to get
+	fault      error    // follows the inbox
+	isOver     bool     // likewise: its time has passed
+	returned   []string // the robots of which the client has yet to learn that they were away
+	isUnknown  bool     // no broker knew the robot of its clock at the last look
+	timed      []string // the other robots that have a timer
+	onFault    func()   // is called when the client gets the fault; nil: nothing is
+	heldAt     *int64   // in a run, the step at which it may not answer
 }
 
 func newWait(spec protocol.Wait, from cursor, number uint64) *wait {
@@ -113,13 +113,6 @@ func (w *wait) timeOut() {
 func (w *wait) noteRead(robot string) {
 	if w.spec.Names(robot) {
 		w.cursor.HasRead[robot] = true
-	}
-}
-
-// reviewTime ends a live wait whose time is over.
-func (w *wait) reviewTime() {
-	if w.spec.Timeout != nil && w.cursor.Clock.isOver(*w.spec.Timeout) {
-		w.timeOut()
 	}
 }
 

@@ -302,7 +302,9 @@ func (r *Replay) Run(ctx context.Context) error {
 			return err
 		}
 		p.play()
-		r.announce(r.servedPace &^ checkpoint.Ended)
+		if ctx.Err() == nil { // a replay that is stopped at its end stays ended
+			r.announce(r.servedPace &^ checkpoint.Ended)
+		}
 		p.end()
 	}
 	return nil

@@ -30,6 +30,7 @@ type Robot struct {
 	isCovered bool
 	isPressed bool // its bumpers
 	isMuted   bool // its bumpers send nothing
+	isSilent  bool // all its devices send nothing
 	laserLag  time.Duration
 	openedAt  time.Time
 	departed  []server.Client
@@ -173,4 +174,17 @@ func (r *Robot) HasLeft(c server.Client) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return slices.Contains(r.departed, c)
+}
+
+// Mute makes all devices drop their readings, or send again.
+func (r *Robot) Mute(isMuted bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.isSilent = isMuted
+}
+
+func (r *Robot) sendsNothing() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.isSilent
 }

@@ -67,6 +67,9 @@ func (r *Robot) Run(ctx context.Context) error {
 	stamps := clock.New()
 	lastScans := make([]float64, r.Lasers)
 	for ticks := time.Tick(Period); ctx.Err() == nil; <-ticks {
+		if r.sendsNothing() {
+			continue
+		}
 		now := stamps.SecondsAt(time.Now())
 		odometry, lag := r.sense()
 		r.publisher.Publish(player.Addr{Interf: player.InterfacePosition2D, Index: r.Index}, iface.DataPosition2DState, now, &odometry)

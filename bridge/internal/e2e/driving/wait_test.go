@@ -421,6 +421,15 @@ func TestWaitCountsTheRobotsTime(t *testing.T) {
 			wantNear(s.Rig, "the sleep for "+robot, time.Since(began).Seconds(), 3.4, 0.4)
 		}
 	})
+	for _, at := range []time.Duration{1000, 1150, 1300} {
+		inLane(t, fmt.Sprint("a dropout after ", int(at), " ms"), laneSettings{}, func(s *lane) {
+			time.AfterFunc(at*time.Millisecond, func() { s.robot.Mute(true) })
+			time.AfterFunc((at+600)*time.Millisecond, func() { s.robot.Mute(false) })
+			began := time.Now()
+			s.Must(s.program.Sleep(s.Context(), "r0", 2*time.Second))
+			wantNear(s.Rig, "the sleep", time.Since(began).Seconds(), 2.5, 0.6)
+		})
+	}
 	inLane(t, "the robot leaves", laneSettings{}, func(s *lane) {
 		time.AfterFunc(4*time.Second, s.player.Stop)
 		began := time.Now()

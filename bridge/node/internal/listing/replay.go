@@ -45,6 +45,7 @@ func replayState(robots []Robot, isPartial bool) (state string, brokers []api.Br
 			if broker := api.BrokerID(r.Broker); !slices.Contains(brokers, broker) {
 				brokers = append(brokers, broker)
 			}
+		case r.Published && r.Base == "": // such as a door sensor, or a value of the program itself
 		case len(r.Devices) > 0:
 			return protocol.ReplayLive, nil
 		}

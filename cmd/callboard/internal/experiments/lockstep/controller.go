@@ -140,12 +140,11 @@ type Controller struct {
 	stepCall call             // that step's, which Stepped ends
 	stepped  protocol.Stepped // the last step, and the errors of the next
 
-	answeredAt  time.Time // when the last stepped message was sent
-	endSent     bool      // that message ended the run
-	responses   responseTimes
-	eventLoop   eventLoop
-	waiters     waiters
-	exitWarning string
+	answeredAt time.Time // when the last stepped message was sent
+	endSent    bool      // that message ended the run
+	responses  responseTimes
+	eventLoop  eventLoop
+	waiters    waiters
 }
 
 // Start opens the endpoint and starts the process. The caller must call Close.
@@ -184,7 +183,8 @@ func open(cfg Config) (*Controller, error) {
 			settings = cfg.Settings(name)
 		}
 		c.motion.Add(name, settings, served(r.devices), func(h player.Header, body any) (any, bool) {
-			if moves, relevant := robots.MovesBase(h.Addr, body); relevant {
+			_, isRecorded := cfg.Stepper.(Recorded)
+			if moves, relevant := robots.MovesBase(h.Addr, body); relevant && !isRecorded {
 				r.session.Commanded(moves)
 			}
 			return cfg.handle(i, h, body)
@@ -286,9 +286,8 @@ func (c *Controller) step(from *client, commands iter.Seq2[protocol.Command, err
 // notifications, and stops the robots whose velocity has ended.
 func (c *Controller) Stepped(now float64, last bool) {
 	c.offline.End()
-	before := c.now
 	c.now = microseconds(now)
-	c.countStep(before)
+	c.countStep()
 	c.notePausedGoals()
 	c.motion.Advance(c.now)
 	c.refusals.advance(now, last)
@@ -327,7 +326,7 @@ func (c *Controller) serveCall(call call) {
 
 // Warnings reports a controller that is too slow for a real robot, that published too late, or that may not have worked.
 func (c *Controller) Warnings() []string {
-	all := []string{c.responses.warning("the controller", c.config.Interval), c.undeliveredWarning(), c.eventLoop.warning, c.waiters.warning, c.exitWarning}
+	all := []string{c.responses.warning("the controller", c.config.Interval), c.undeliveredWarning(), c.eventLoop.warning, c.waiters.warning}
 	return slices.DeleteFunc(all, func(text string) bool { return text == "" })
 }
 
@@ -431,11 +430,8 @@ func (c *Controller) exited() error {
 	if state.Success() && (c.stepped.Done || mayLeaveEarly) {
 		return nil
 	}
-	if c.refusals.hasRaisedEnded() {
-		if !strings.Contains(c.process.stop(), protocol.ProblemOf(waits.ErrEnded).Message) {
-			c.exitWarning = "the controller " + ending(state) + " after a call had raised ended, but did not print that error"
-		}
-		return nil
+	if c.refusals.hasRaisedEnded() && strings.Contains(c.process.stop(), protocol.ProblemOf(waits.ErrEnded).Message) {
+		return nil // it has not caught that error
 	}
 	message := "the controller " + ending(state)
 	switch {

@@ -101,7 +101,7 @@ func (c *Controller) input(from *client, in api.Input) {
 	if installed {
 		for _, r := range c.robots {
 			if c.now > 0 { // so that outdated readings are not tested
-				r.session.Inputs().Advance(c.now.Seconds())
+				r.session.Inputs().Advance(c.blind.ArrivalAt(r.name, c.now))
 			}
 			r.session.Prime()
 		}

@@ -35,11 +35,11 @@ type waiter struct {
 // waiters are the calls that let the world advance.
 type waiters struct {
 	open      []waiter
-	expected  int           // how many were open at the last step
-	elapsed   time.Duration // simulated
-	hasAny    bool          // the controller has made one
-	sawTheEnd bool          // one was open at the last step, or later
-	warning   string        // about the first call that has raced with the world
+	expected  int    // how many were open at the last step
+	steps     int64  // of the world
+	hasAny    bool   // the controller has made one
+	sawTheEnd bool   // one was open at the last step, or later
+	warning   string // about the first call that has raced with the world
 }
 
 // isComplete reports whether all tasks of the controller wait, as far as that is known.
@@ -97,13 +97,9 @@ func (c *Controller) pollWaiters() {
 	})
 }
 
-// countStep follows a step that has reached a simulated time, and precedes its automatic stops.
-func (c *Controller) countStep(before time.Duration) {
-	if c.waiters.elapsed == 0 { // a recording may begin at any time
-		c.waiters.elapsed = c.config.Interval
-	} else {
-		c.waiters.elapsed += max(0, c.now-before)
-	}
+// countStep follows a step, and precedes its automatic stops.
+func (c *Controller) countStep() {
+	c.waiters.steps++
 	c.waiters.expected = len(c.waiters.open)
 	if c.stepping {
 		c.waiters.expected++
@@ -148,7 +144,9 @@ type world struct {
 	from *client
 }
 
-func (w world) Elapsed() time.Duration { return w.waiters.elapsed }
+func (w world) Steps() int64 { return w.waiters.steps }
+
+func (w world) TimeOf(robot string) float64 { return w.blind.ArrivalAt(robot, w.now) }
 
 func (w world) IsOver() bool { return w.stepped.Done }
 
@@ -170,7 +168,7 @@ func (w world) Read(robot string, x *subscribe.Reader) (subscribe.Present, error
 		r.session.Review(w.blind.ArrivalAt(robot, w.now))
 	}
 	present := r.session.Read(x)
-	isStarting := present.Lack.Cause == condition.NoReading && w.Elapsed() < blind.Allowance
+	isStarting := present.Lack.Cause == condition.NoReading && w.now < blind.Allowance
 	present.IsUnsettled = present.IsUnsettled || isStarting
 	return present, nil
 }

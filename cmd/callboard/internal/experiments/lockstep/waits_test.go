@@ -86,6 +86,10 @@ var scripts = map[string]func(s script){
 		printCode(s.Sleep(s.ctx, "r0", time.Second))
 		printCode(s.Velocity(s.ctx, "r0", callboard.Velocity{Forward: 1}))
 		printCode(s.Stop(s.ctx, "r0"))
+	},
+	"uncaught": func(s script) { must(0, s.Sleep(s.ctx, "r0", time.Minute)) },
+	"late-crash": func(s script) {
+		printCode(s.Sleep(s.ctx, "r0", time.Minute))
 		os.Exit(1)
 	},
 	"repeat": func(s script) {
@@ -186,8 +190,10 @@ func TestTasksShareARun(t *testing.T) {
 	}
 }
 
-func TestCrashAfterAWaitFailsTheRun(t *testing.T) {
-	if _, err := runScript(t, "crash"); err == nil || !strings.Contains(err.Error(), "status 1 at 1 s") {
-		t.Errorf("the error is %v", err)
+func TestOnlyEndedIsNoCrash(t *testing.T) {
+	for name, want := range map[string]string{"uncaught": "<nil>", "crash": "status 1 at 1 s", "late-crash": "status 1 after the last step"} {
+		if _, err := runScript(t, name); !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("%s: the error is %v; expected %s", name, err, want)
+		}
 	}
 }
