@@ -1,4 +1,4 @@
-package subscribe
+package subscribe_test
 
 import (
 	"testing"
@@ -10,7 +10,7 @@ import (
 func TestReadKnowsAHalfStep(t *testing.T) {
 	laser, base := sensor(player.InterfaceLaser, 0), sensor(player.InterfacePosition2D, 0)
 	p := newProbe(t, []*player.Device{base, laser})
-	both, problem := newMatcher(t).NewReader(map[string]string{"x": "position.x", "near": "laser.min"}, nil)
+	both, problem := p.matcher.NewReader(map[string]string{"x": "position.x", "near": "laser.min"}, nil)
 	if problem != nil {
 		t.Fatal(problem)
 	}

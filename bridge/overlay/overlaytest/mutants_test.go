@@ -329,7 +329,7 @@ var mutants = []mutanttest.Mutant{
 	{Rule: "L3: a lease is four periods", In: "api.LeasePeriods",
 		From: "LeasePeriods = 4", To: "LeasePeriods = 1"},
 	{Rule: "L4: the connection is closed", In: "edge.attachedElsewhere",
-		From: "	if s.conn != nil {\n		b.conflict(s, epoch.Attachment)", To: "	if s.conn != nil && epoch.Attachment == 0 {\n		b.conflict(s, epoch.Attachment)"},
+		From: "	if s.conn != nil {\n		b.conflict(s, epoch.Attachment,", To: "	if s.conn != nil && epoch.Attachment == 0 {\n		b.conflict(s, epoch.Attachment,"},
 	{Rule: "L4: who is elsewhere is forgotten after a lease", In: "Broker.passTime",
 		From: "case s.elsewhere != 0 && s.elsewhere+", To: "case s.elsewhere < 0 && s.elsewhere+"},
 	{Rule: "L5: a key that nobody refreshes is forgotten", In: "source.forgetKeys",
