@@ -8,6 +8,7 @@ import (
 	"callboard/internal/sorting"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/input"
+	"callboard/subscribe/internal/health"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/view"
 )
@@ -126,7 +127,7 @@ func (s *Session) presentSight() view.Sight {
 	sight.Devices = slices.Clone(sight.Devices)
 	for i := range sight.Devices {
 		d := &sight.Devices[i]
-		fault, isFaulty := s.presentFault(d.Name)
+		fault, isFaulty := s.presentFault(d.Name, health.FirstTimeout)
 		d.Silent = d.Silent || isFaulty && fault == input.Silent
 		d.Stale = isFaulty && fault == input.Stale
 	}
@@ -134,17 +135,18 @@ func (s *Session) presentSight() view.Sight {
 }
 
 // presentFault returns why a device's latest reading is outdated. The Env must have a reading.
-func (s *Session) presentFault(device string) (fault input.Fault, isFaulty bool) {
+func (s *Session) presentFault(device string, first float64) (fault input.Fault, isFaulty bool) {
 	in := s.Inputs().Find(device)
 	if in == nil {
 		return fault, false
 	}
-	fault, isFaulty = s.feed.health.PresentFault(in)
+	fault, isFaulty = s.feed.health.PresentFault(in, first)
 	return fault, isFaulty && !(fault == input.Silent && s.eval.isParked(in))
 }
 
+// hasExpired reports whether a condition may no longer use a device's latest reading.
 func (s *Session) hasExpired(device string) bool {
-	_, isFaulty := s.presentFault(device)
+	_, isFaulty := s.presentFault(device, slowestPeriod)
 	return isFaulty
 }
 

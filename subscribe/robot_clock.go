@@ -1,6 +1,9 @@
 package subscribe
 
-import "callboard/subscribe/input"
+import (
+	"callboard/subscribe/input"
+	"callboard/subscribe/internal/health"
+)
 
 // RobotClock is how a robot's time stands.
 type RobotClock struct {
@@ -23,7 +26,7 @@ func (s *Session) RobotClock() RobotClock {
 		a := s.eval.robot.Last(d.Addr)
 		if in := s.Inputs().Find(a.Name); in != nil && (in.IsStream() || s.Inputs().Server == input.SimulatedServer && !in.Published) {
 			clock.IsSparse = false
-			_, isFaulty := s.feed.health.PresentFault(in)
+			_, isFaulty := s.feed.health.PresentFault(in, health.FirstTimeout)
 			clock.IsKnown = clock.IsKnown || !isFaulty
 		}
 	}

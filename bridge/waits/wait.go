@@ -59,7 +59,7 @@ func (w *wait) hello(broker string, hasTimer bool) protocol.Hello {
 	if !w.isSleep() && !w.spec.End {
 		own := w.spec.Subscription
 		own.ID = protocol.WaitID
-		own.Initial = own.Initial || w.spec.Once && !own.Messages && m.Session == ""
+		own.Initial = own.Initial || w.spec.Once && !own.Messages
 		m.Subscriptions = append(m.Subscriptions, own)
 	}
 	if hasTimer && w.spec.Timeout != nil && !w.spec.End {

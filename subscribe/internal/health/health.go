@@ -83,7 +83,7 @@ func (h *Inputs) BeginConnection() {
 // Review finds the faults that have lasted until an arrival time in s.
 func (h *Inputs) Review(now float64) {
 	for in := range h.Robot.InputKinds {
-		if fault, isFaulty := h.PresentFault(in); isFaulty {
+		if fault, isFaulty := h.PresentFault(in, FirstTimeout); isFaulty {
 			NoteFault(&h.outages, in.Name, fault)
 		}
 	}
@@ -96,8 +96,9 @@ func (h *Inputs) Review(now float64) {
 }
 
 // PresentFault returns why an input's latest reading is outdated, however short a time it has been.
-func (h *Inputs) PresentFault(in *input.Input) (fault input.Fault, isFaulty bool) {
-	expiry := h.Robot.Inputs().Expiry(in, input.Need{First: FirstTimeout})
+// first is the timeout in s while its period is unknown.
+func (h *Inputs) PresentFault(in *input.Input, first float64) (fault input.Fault, isFaulty bool) {
+	expiry := h.Robot.Inputs().Expiry(in, input.Need{First: first})
 	isExcused := expiry.Current() || expiry.Fault == input.Silent && !in.IsStream()
 	return expiry.Fault, !isExcused && expiry.Fault != input.Unread
 }

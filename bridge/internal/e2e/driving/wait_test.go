@@ -152,6 +152,12 @@ func TestWaitUntil(t *testing.T) {
 		time.AfterFunc(20*time.Second, s.program.host.Cable.Plug)
 		s.Must(s.program.waitUntil(callboard.Wait{Condition: "bumper.any", Robot: "r0", Timeout: time.Minute}))
 	})
+	inLane(t, "keeps counting its for in a move", laneSettings{}, func(s *lane) {
+		defer s.keepMoving(3100 * time.Millisecond)()
+		began := time.Now()
+		s.Must(s.program.waitUntil(callboard.Wait{Condition: "laser.front > 1", Robot: "r0", For: 5}))
+		wantNear(s.Rig, "the wait", time.Since(began).Seconds(), 5, 0.2)
+	})
 	inLane(t, "is cancelled", laneSettings{}, func(s *lane) {
 		ctx, cancel := context.WithTimeout(s.Context(), 3*time.Second)
 		defer cancel()
