@@ -101,13 +101,17 @@ func (w *wait) reviewBlindness(isDriven func(robot string) bool) {
 }
 
 // reviewStates ends the wait at a state that has become false only because of blindness, which may precede
-// its report. A robot whose first state is blind may only be starting.
+// its report. A robot that is not driven, and whose first state is blind, may only be starting.
 func (w *wait) reviewStates(isDriven func(robot string) bool) {
 	if w.spec.Trigger != protocol.TriggerChange || w.spec.AllowBlind || w.isRead() {
 		return
 	}
-	isNeeded := func(robot string) bool { return w.spec.Names(robot) || isDriven(robot) }
-	if state := w.inbox.cutAt(isNeeded); state != nil {
+	hidesAFault := func(it item) bool {
+		robot := it.match.Robot
+		isResumed := w.spec.Cursor != "" && w.cursor.HasRead[robot] // its earlier states are unknown here
+		return it.match.Subscriptions[0].Blind && (isDriven(robot) || isResumed || it.isLapse && w.spec.Names(robot))
+	}
+	if state := w.inbox.cutAt(hidesAFault); state != nil {
 		w.fault = cmp.Or(w.fault, w.blindError(state.Robot, "an input is missing or invalid"))
 	}
 }

@@ -120,14 +120,14 @@ func (in *inbox) dropSource(source string) {
 	})
 }
 
-// cutAt removes the first lapse of a robot that meets a test, and all later items. It returns that match, or nil.
-func (in *inbox) cutAt(test func(robot string) bool) *protocol.Notify {
+// cutAt removes the first match that meets a test, and all later items. It returns that match, or nil.
+func (in *inbox) cutAt(test func(item) bool) *protocol.Notify {
 	matches := 0
 	for i, it := range in.items {
 		if it.match == nil {
 			continue
 		}
-		if it.isLapse && test(it.match.Robot) {
+		if test(it) {
 			in.items = in.items[:i]
 			in.matches = matches
 			return it.match

@@ -3,6 +3,7 @@ package waits
 import (
 	"context"
 	"maps"
+	"slices"
 	"time"
 
 	"callboard/bridge/clientapi"
@@ -173,7 +174,7 @@ func (s *Set) reviewTime(w *wait) {
 		w.timeOut()
 	}
 	// A short dropout restarts the timer unseen. But a slow link also delays it, along with the last matches.
-	if hasReached && (w.isSleep() || s.config.IsDriving(clock.Robot)) {
+	if hasReached && (w.isSleep() || s.config.IsDriving(clock.Robot) || slices.ContainsFunc(w.timed, s.config.IsDriving)) {
 		clock.MayBeLate = true
 	}
 }

@@ -26,7 +26,12 @@ class _QuietHook:
 def _is_end_of_run(error: BaseException | None) -> bool:
     if isinstance(error, BaseExceptionGroup):
         return all(_is_end_of_run(one) for one in error.exceptions)
-    return isinstance(error, CallboardError) and error.code == "ended"
+    return isinstance(error, CallboardError) and error.code == "ended" and not _is_fault(error.__context__)
+
+
+def _is_fault(error: BaseException | None) -> bool:
+    """Judges the error during whose cleanup a call has raised ended."""
+    return isinstance(error, Exception) and not _is_end_of_run(error)
 
 
 def silence_interrupt(error: BaseException | None) -> None:

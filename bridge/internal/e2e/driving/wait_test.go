@@ -275,6 +275,13 @@ func TestWaitRaisesAFault(t *testing.T) {
 			s.Fatalf("the watch has had %d states; expected only the first", len(all))
 		}
 	})
+	inLane(t, "the first state of a driven robot is blind", laneSettings{}, func(s *lane) {
+		s.drive(s.program, 0.1)
+		s.robot.MuteBumpers(true)
+		time.Sleep(5 * time.Second)
+		err := s.program.waitUntil(callboard.Wait{Condition: "bumper.any || position.stall", Robot: "r0", Trigger: "change"})
+		wantError(s.Rig, err, protocol.CodeBlind, "r0")
+	})
 	inLane(t, "the robot's broker restarts", laneSettings{}, func(s *lane) {
 		restarted := make(chan struct{})
 		time.AfterFunc(3*time.Second, func() {
@@ -434,6 +441,17 @@ func TestWaitCountsTheRobotsTime(t *testing.T) {
 			began := time.Now()
 			s.Must(s.program.Sleep(s.Context(), "r0", 2*time.Second))
 			wantNear(s.Rig, "the sleep", time.Since(began).Seconds(), 2.5, 0.6)
+		})
+	}
+	for _, at := range []time.Duration{1150, 1300} {
+		inLane(t, fmt.Sprint("another robot's dropout after ", int(at), " ms"), laneSettings{}, func(s *lane) {
+			s.program.send("r1", "velocity", 0.1)
+			time.AfterFunc(at*time.Millisecond, func() { s.robot.Mute(true) })
+			time.AfterFunc((at+600)*time.Millisecond, func() { s.robot.Mute(false) })
+			began := time.Now()
+			err := s.program.waitUntil(callboard.Wait{Condition: "position.x > 9", Robots: []string{"r0", "r1"}, Timeout: 2 * time.Second, AllowBlind: true})
+			wantError(s.Rig, err, protocol.CodeTimeout, "within 2 s")
+			wantNear(s.Rig, "the wait", time.Since(began).Seconds(), 2.5, 0.6)
 		})
 	}
 	inLane(t, "the robot leaves", laneSettings{}, func(s *lane) {

@@ -19,7 +19,6 @@ import (
 	"math"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"callboard/bridge/config"
@@ -29,7 +28,6 @@ import (
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots"
 	"callboard/bridge/subscriptions"
-	"callboard/bridge/waits"
 	"callboard/player"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
@@ -291,7 +289,9 @@ func (c *Controller) Stepped(now float64, last bool) {
 	c.notePausedGoals()
 	c.motion.Advance(c.now)
 	c.refusals.advance(now, last)
-	c.stepped.Op, c.stepped.Time, c.stepped.Done = protocol.OpStepped, c.config.stampOf(now), last
+	c.stepped.Op = protocol.OpStepped
+	c.stepped.Time = c.config.stampOf(now)
+	c.stepped.Done = last
 	if c.stepper != nil { // a paced world may have started earlier, but the first step is number 1
 		c.stepped.Step++
 	}
@@ -430,7 +430,7 @@ func (c *Controller) exited() error {
 	if state.Success() && (c.stepped.Done || mayLeaveEarly) {
 		return nil
 	}
-	if c.refusals.hasRaisedEnded() && strings.Contains(c.process.stop(), protocol.ProblemOf(waits.ErrEnded).Message) {
+	if c.refusals.hasRaisedEnded() && showsOnlyEnded(c.process.stop()) {
 		return nil // it has not caught that error
 	}
 	message := "the controller " + ending(state)

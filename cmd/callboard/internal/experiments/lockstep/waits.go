@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"callboard/bridge/drive/leases"
@@ -185,4 +186,16 @@ func (w world) TakeEnded() (ended []leases.Velocity) {
 		}
 	}
 	return ended
+}
+
+// showsOnlyEnded reports whether a controller's stderr has the error ended, and no Python traceback of another error.
+func showsOnlyEnded(stderr string) bool {
+	ended := protocol.ProblemOf(waits.ErrEnded).Message
+	switch strings.Count(stderr, "Traceback (most recent call last)") {
+	case 0:
+		return strings.Contains(stderr, ended)
+	case 1:
+		return strings.HasSuffix(strings.TrimSpace(stderr), ended)
+	}
+	return false
 }

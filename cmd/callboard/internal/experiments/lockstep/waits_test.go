@@ -90,6 +90,11 @@ var scripts = map[string]func(s script){
 		printCode(s.Stop(s.ctx, "r0"))
 	},
 	"uncaught": func(s script) { must(0, s.Sleep(s.ctx, "r0", time.Minute)) },
+	"chained-crash": func(s script) {
+		err := s.Sleep(s.ctx, "r0", time.Minute)
+		fmt.Fprintf(os.Stderr, "%[1]s\n%[2]v\n%[1]s\nAssertionError\n", "Traceback (most recent call last):", err)
+		os.Exit(1)
+	},
 	"late-crash": func(s script) {
 		printCode(s.Sleep(s.ctx, "r0", time.Minute))
 		os.Exit(1)
@@ -193,7 +198,7 @@ func TestTasksShareARun(t *testing.T) {
 }
 
 func TestOnlyEndedIsNoCrash(t *testing.T) {
-	for name, want := range map[string]string{"uncaught": "<nil>", "crash": "status 1 at 1 s", "late-crash": "status 1 after the last step"} {
+	for name, want := range map[string]string{"uncaught": "<nil>", "crash": "status 1 at 1 s", "late-crash": "status 1 after the last step", "chained-crash": "status 1 after the last step"} {
 		if _, err := runScript(t, name); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%s: the error is %v; expected %s", name, err, want)
 		}
