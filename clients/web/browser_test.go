@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -114,6 +115,9 @@ func (p *page) forgetOtherTests() {
 	})
 }
 
+// interruptionWarning is what the manual has the library log if a rule or another client ends the page's velocity.
+var interruptionWarning = regexp.MustCompile(`^"callboard: the velocity of robot \S+ was interrupted: `)
+
 func (p *page) listen(event any) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -126,7 +130,9 @@ func (p *page) listen(event any) {
 			for _, a := range e.Args {
 				parts = append(parts, string(a.Value)+a.Description)
 			}
-			p.problems = append(p.problems, strings.Join(parts, " "))
+			if message := strings.Join(parts, " "); !interruptionWarning.MatchString(message) {
+				p.problems = append(p.problems, message)
+			}
 		}
 	case *log.EventEntryAdded:
 		// A lost connection is the tests' doing.
