@@ -27,7 +27,7 @@ const (
 	streamInterval = 0.08
 	maxLaneOverlap = 12
 	haltTTL        = 1
-	warnEvery      = 10 // for each robot
+	leastExtension = 0.001
 	tooSlow        = "the loop did not renew it within 0.5 s"
 	takesNoPattern = "a live loop renews the velocity of each robot, so it takes no pattern; name each robot"
 	renewedLate    = "it was renewed too late, because the loop sends more commands than the connection carries"
@@ -58,16 +58,16 @@ type lane struct {
 	unanswered int
 	running    *velocity
 	goal       bool // one may be running
-	warned     float64
+	hasDriven  bool // the loop has sent a velocity
 
 	confirmedUntil float64 // the latest deadline that the broker has confirmed since the robot started; 0: none
 }
 
 type velocity struct {
-	index *int    // of its device
-	until float64 // the broker's deadline, if all extensions succeed
-	end   float64 // of the duration that the controller gave, at real speed
-	why   string  // it is no longer extended
+	index       *int    // of its device
+	until       float64 // the broker's deadline, if all extensions succeed
+	hasDuration bool    // the controller gave one
+	why         string  // it is no longer extended
 }
 
 type job struct {
@@ -77,7 +77,7 @@ type job struct {
 }
 
 func newDrive(c *Client) *drive {
-	return &drive{client: c, log: visibleLogger(c.log), epoch: time.Now(), lanes: map[string]*lane{}}
+	return &drive{client: c, log: visibleLogger(c.log), epoch: time.Now(), lanes: map[string]*lane{}, interrupted: map[string]string{}}
 }
 
 func (d *drive) now() float64 { return time.Since(d.epoch).Seconds() }
@@ -89,9 +89,7 @@ func (d *drive) turn(batch []StepCommand, silent map[string]string) {
 	now := d.now()
 	for _, l := range d.lanes {
 		if v := l.running; v != nil && now >= v.until {
-			if l.running = nil; v.until < v.end {
-				d.interrupt(l, cmp.Or(v.why, tooSlow))
-			}
+			d.expire(l, v)
 		}
 	}
 	for _, c := range batch {
@@ -117,12 +115,25 @@ func (d *drive) refused() error {
 	return d.refusal
 }
 
+// noteInterrupted takes the broker's event. The answers to the loop's own commands report their interruptions sooner.
+func (d *drive) noteInterrupted(robot, reason string) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if l := d.lanes[robot]; l == nil || !l.hasDriven {
+		d.interrupted[robot] = reason
+	}
+}
+
 // report returns the reductions and interruptions since the last call.
 func (d *drive) report() (limitedBy map[string][]string, interrupted map[string]string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	limitedBy, interrupted = d.limitedBy, d.interrupted
-	d.limitedBy, d.interrupted = nil, nil
+	limitedBy = d.limitedBy
+	d.limitedBy = nil
+	if len(d.interrupted) > 0 {
+		interrupted = d.interrupted
+		d.interrupted = map[string]string{}
+	}
 	return limitedBy, interrupted
 }
 
@@ -143,7 +154,7 @@ func (d *drive) halt() {
 func (d *drive) start(c Command, now float64) {
 	l := d.lanes[c.Robot]
 	if l == nil {
-		l = &lane{robot: c.Robot, warned: math.Inf(-1)}
+		l = &lane{robot: c.Robot}
 		d.lanes[c.Robot] = l
 	}
 	j := &job{command: c}
@@ -152,12 +163,13 @@ func (d *drive) start(c Command, now float64) {
 		return
 	}
 	if speeds, lasts := splitVelocity(c); lasts > 0 {
-		v := &velocity{index: c.Index, until: now + velocityBound, end: now + lasts}
+		v := &velocity{index: c.Index, until: now + velocityBound, hasDuration: !math.IsInf(lasts, 1)}
 		j.command.Args = speeds
 		j.command.Untimed = true
-		if !math.IsInf(lasts, 1) {
+		if v.hasDuration {
 			j.command.EndsAfter = lasts
 		}
+		l.hasDriven = true
 		j.velocity = v
 		j.until = v.until
 		if l.running == nil {
@@ -185,6 +197,29 @@ func (d *drive) start(c Command, now float64) {
 	} else {
 		l.jobs = append(l.jobs, j)
 	}
+}
+
+// expire gives up a velocity that was not extended in time. Only the broker knows whether its duration
+// had passed first, because that counts the robot's time.
+func (d *drive) expire(l *lane, v *velocity) {
+	l.running = nil
+	why := cmp.Or(v.why, tooSlow)
+	if !v.hasDuration {
+		d.interrupt(l, why)
+		return
+	}
+	r, err := d.request(&job{command: Command{Robot: l.robot, Index: v.index, Name: "extend", Args: []any{leastExtension}}})
+	d.workers.Go(func() {
+		var result json.RawMessage
+		if err == nil {
+			result, _ = d.client.awaitReply(context.Background(), r) // an error has no result
+		}
+		if len(result) == 0 || !protocol.IsFinished(result) {
+			d.mu.Lock()
+			defer d.mu.Unlock()
+			d.interrupt(l, why)
+		}
+	})
 }
 
 // forgetVelocities stops extending the velocities that a reset ends.
@@ -412,12 +447,8 @@ func awaitedReset(e *Error) bool {
 }
 
 func (d *drive) interrupt(l *lane, why string) {
-	if d.interrupted == nil {
-		d.interrupted = map[string]string{}
-	}
 	d.interrupted[l.robot] = why
-	if now := d.now(); now-l.warned >= warnEvery {
-		l.warned = now
-		d.log.Warn("a velocity was interrupted", "robot", l.robot, "reason", why)
-	}
+	d.client.mu.Lock()
+	defer d.client.mu.Unlock()
+	d.client.warnOfInterruption(l.robot, why)
 }

@@ -12,7 +12,7 @@ import (
 
 const (
 	renewInterval = 500 * time.Millisecond
-	warnInterval  = warnEvery * time.Second
+	warnInterval  = 10 * time.Second // for each robot
 )
 
 // Interrupted reports that a velocity of this client has ended, neither by its duration nor by a later
@@ -26,7 +26,7 @@ type lease struct {
 	name     string
 	driving  []string // as the broker has last reported; nil until a velocity needs the lease
 	warnedAt map[string]time.Time
-	inLoop   bool // a live Steps loop logs the interruptions
+	inLoop   bool // a live Steps loop runs
 }
 
 // noteCommand takes a command that is being sent.
@@ -93,9 +93,7 @@ func (c *Client) takeInterrupted(conn *connection, text []byte) error {
 		return err
 	}
 	return c.locked(conn, func() error {
-		if !c.lease.inLoop {
-			c.warnOf(i.Robot, "a velocity was interrupted", "reason", i.Reason)
-		}
+		c.warnOfInterruption(i.Robot, i.Reason)
 		c.keep(conn, item{event: &Interrupted{i}, bytes: len(text)})
 		return nil
 	})
@@ -113,6 +111,11 @@ func checkInterrupted(i *protocol.Interrupted) error {
 		return errors.New("robot is empty; expected a name")
 	}
 	return nil
+}
+
+// warnOfInterruption logs a velocity that has ended early. mu is held.
+func (c *Client) warnOfInterruption(robot, reason string) {
+	c.warnOf(robot, "a velocity was interrupted", "reason", reason)
 }
 
 // warnOfResult logs the warnings about a velocity, whose result few programs read. mu is held.

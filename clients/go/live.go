@@ -221,6 +221,10 @@ func (l *live) eventsIfRoom() <-chan Event {
 
 // take handles an event, and reports whether the loop can continue.
 func (l *live) take(event Event) bool {
+	if e, is := event.(*Interrupted); is {
+		l.drive.noteInterrupted(e.Robot, e.Reason)
+		return true
+	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	switch e := event.(type) {

@@ -2,10 +2,10 @@ import { isOvertaken, isSuperseded } from "./commands.js";
 import { CallboardError, unavailable } from "./errors.js";
 import { cancelledBy, cancels, endsMotions, isHalt, shareRobot } from "./halts.js";
 import { hasPattern, refusedByHold, requireConfirmed } from "./hold.js";
-import { warnInterval } from "./lease.js";
 
 const bound = 0.5; // s that a velocity outlasts the step that sent or extended it
 const extendBelow = 0.45; // s left
+const leastExtension = 0.001; // s
 const longest = 3600; // s, of a duration that a broker accepts
 // A velocity or extension delays the robot's next command by at most streamInterval. Of those
 // that are then still unanswered, there are at most maxLaneOverlap for a robot.
@@ -21,7 +21,7 @@ const renewedLate = "it was renewed too late, because the loop sends more comman
  * @typedef {object} Velocity
  * @property {number | undefined} index of its device
  * @property {number} until the broker's deadline, if all extensions succeed
- * @property {number} end of the duration that the controller gave, at real speed
+ * @property {boolean} hasDuration the controller gave one
  * @property {string} why it is no longer extended
  */
 /**
@@ -39,7 +39,7 @@ const renewedLate = "it was renewed too late, because the loop sends more comman
  * @property {Set<Promise<void>>} unanswered
  * @property {Velocity | null} running
  * @property {boolean} goal one may be running
- * @property {number} warned
+ * @property {boolean} [hasDriven] the loop has sent a velocity
  * @property {number} confirmedUntil the latest deadline that the broker has confirmed since the robot started; 0: none
  */
 
@@ -50,26 +50,16 @@ export function now() { return performance.now() / 1000; }
 export class Drive {
   /** @type {CallboardError | null} the first */
   refusal = null;
-  #send;
+  #session;
   /** @type {Map<string, Lane>} */
   #lanes = new Map();
-  #mayOverlap;
-  #isBacklogged;
   /** @type {Map<string, string[]>} */
   #limitedBy = new Map();
   /** @type {Map<string, string>} */
   #interrupted = new Map();
 
-  /**
-   * @param {(command: Command) => Promise<any>} send
-   * @param {(command: Command) => boolean} mayOverlap
-   * @param {() => boolean} isBacklogged
-   */
-  constructor(send, mayOverlap, isBacklogged) {
-    this.#send = send;
-    this.#mayOverlap = mayOverlap;
-    this.#isBacklogged = isBacklogged;
-  }
+  /** @param {import("./session.js").Session} session */
+  constructor(session) { this.#session = session; }
 
   /**
    * Starts a step's commands, and extends the velocities that they leave running.
@@ -79,10 +69,7 @@ export class Drive {
   turn(batch, silent) {
     const time = now();
     for (const lane of this.#lanes.values()) {
-      const v = lane.running;
-      if (!v || time < v.until) continue;
-      lane.running = null;
-      if (v.until < v.end) this.#interrupt(lane, v.why || tooSlow);
+      if (lane.running && time >= lane.running.until) this.#expire(lane, lane.running);
     }
     const lanes = batch.map((command) => this.#start(command, time));
     for (const lane of lanes) this.#advance(lane); // only now, because a step's velocity replaces its earlier one
@@ -95,6 +82,14 @@ export class Drive {
       lane.latest = { command: { robot: lane.robot, index: v.index, name: "extend" }, velocity: v, until: v.until };
       this.#sendJob(lane, lane.latest);
     }
+  }
+
+  /**
+   * Takes the broker's event. The answers to the loop's own commands report their interruptions sooner.
+   * @param {{robot: string, reason: string}} interruption
+   */
+  noteInterrupted({ robot, reason }) {
+    if (!this.#lanes.get(robot)?.hasDriven) this.#interrupted.set(robot, reason);
   }
 
   /** Returns the reductions and interruptions since the last call. */
@@ -114,13 +109,33 @@ export class Drive {
   }
 
   /**
+   * Gives up a velocity that was not extended in time. Only the broker knows whether its duration
+   * had passed first, because that counts the robot's time.
+   * @param {Lane} lane
+   * @param {Velocity} v
+   */
+  #expire(lane, v) {
+    lane.running = null;
+    const interrupt = () => this.#interrupt(lane, v.why || tooSlow);
+    if (!v.hasDuration) return interrupt();
+    const answer = this.#send({ robot: lane.robot, index: v.index, name: "extend", args: [leastExtension] }).catch(() => null).then((result) => {
+      lane.unanswered.delete(answer);
+      if (!result?.finished) interrupt();
+    });
+    lane.unanswered.add(answer);
+  }
+
+  /** @param {Command} command @returns {Promise<any>} */
+  #send(command) { return this.#session.request({ op: "command", ...command }); }
+
+  /**
    * @param {Command} command
    * @param {number} time
    * @returns {Lane} the command's
    */
   #start(command, time) {
     const { robot, name, index, args = [] } = command;
-    const lane = this.#lanes.get(robot) ?? { robot, jobs: [], awaited: null, unanswered: new Set(), running: null, goal: false, warned: -Infinity, confirmedUntil: 0 };
+    const lane = this.#lanes.get(robot) ?? { robot, jobs: [], awaited: null, unanswered: new Set(), running: null, goal: false, confirmedUntil: 0 };
     this.#lanes.set(robot, lane);
     if (name === "velocity" && hasPattern(command)) {
       this.#failed(lane, { command, until: 0 }, new CallboardError({ code: "bad_message", message: takesNoPattern }));
@@ -129,12 +144,13 @@ export class Drive {
     const lasts = name === "velocity" ? duration(args) : 0;
     if (lasts) {
       const speeds = [...args, 0, 0].slice(0, 3);
-      const velocity = { index, until: time + bound, end: time + lasts, why: "" };
+      const velocity = { index, until: time + bound, hasDuration: lasts < Infinity, why: "" };
       if (!lane.running) lane.confirmedUntil = 0;
+      lane.hasDriven = true;
       lane.running = speeds.some(Boolean) ? velocity : null;
       const last = lane.jobs.at(-1)?.velocity;
       if (last && last.index === index) lane.jobs.pop(); // it would be replaced at once
-      this.#queue(lane, { command: { ...command, args: speeds, untimed: true, streamed: true, ...lasts < Infinity && { ends_after: lasts } }, velocity, until: velocity.until });
+      this.#queue(lane, { command: { ...command, args: speeds, untimed: true, streamed: true, ...velocity.hasDuration && { ends_after: lasts } }, velocity, until: velocity.until });
       return lane;
     }
     if (["stop", "goto", "goal"].includes(name)) {
@@ -203,7 +219,7 @@ export class Drive {
     lane.lastSent = job;
     lane.awaited = job;
     const pacer = job.velocity && setInterval(() => {
-      if (lane.unanswered.size <= maxLaneOverlap && this.#mayOverlap(job.command)) stopWaiting();
+      if (lane.unanswered.size <= maxLaneOverlap && this.#session.mayOverlap(job.command)) stopWaiting();
     }, streamInterval * 1000);
     const stopWaiting = () => {
       clearInterval(pacer);
@@ -242,7 +258,7 @@ export class Drive {
    */
   #confirm(lane, { command, until }) {
     const isLate = lane.confirmedUntil > 0 && now() > lane.confirmedUntil;
-    if (isLate && command.name === "velocity" && this.#isBacklogged()) this.#interrupt(lane, renewedLate);
+    if (isLate && command.name === "velocity" && this.#session.isBacklogged) this.#interrupt(lane, renewedLate);
     lane.confirmedUntil = Math.max(lane.confirmedUntil, until);
   }
 
@@ -283,9 +299,7 @@ export class Drive {
    */
   #interrupt(lane, why) {
     this.#interrupted.set(lane.robot, why);
-    if (now() - lane.warned < warnInterval) return;
-    lane.warned = now();
-    console.warn(`callboard: the velocity of robot "${lane.robot}" was interrupted: ${why}`);
+    this.#session.lease.warnOfInterruption({ robot: lane.robot, reason: why });
   }
 }
 

@@ -2,13 +2,12 @@ import { isHalt } from "./halts.js";
 import { randomKey } from "./tasks.js";
 
 const renewInterval = 500; // ms
-export const warnInterval = 10; // s, for each robot
+const warnInterval = 10; // s, for each robot
 
 /** @typedef {{op: string, end?: boolean}} Renewal */
 
 /** Keeps the client's velocities running while its event loop does. */
 export class Lease {
-  isInLoop = false; // a live steps loop logs the interruptions
   #send;
   #date;
   #name = randomKey();
@@ -74,7 +73,7 @@ export class Lease {
   }
 
   /** @param {{robot: string, reason: string}} interruption */
-  warnOfInterruption({ robot, reason }) { if (!this.isInLoop) this.#warn(robot, "was interrupted", reason); }
+  warnOfInterruption({ robot, reason }) { this.#warn(robot, "was interrupted", reason); }
 
   /**
    * Logs the warnings about a velocity, whose result few programs read.

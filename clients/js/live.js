@@ -35,7 +35,7 @@ export class Live {
    */
   constructor(session, first) {
     this.#session = session;
-    this.#drive = new Drive((command) => session.request({ op: "command", ...command }), (command) => session.mayOverlap(command), () => session.isBacklogged);
+    this.#drive = new Drive(session);
     this.#replay = new Replay(session, () => this.#mergeHeld());
     this.#replay.ask();
     for (const n of first) this.#add(n);
@@ -49,7 +49,6 @@ export class Live {
   async step(events, batch) {
     this.#check();
     if (this.#wasLeft) this.#reenter();
-    this.#session.lease.isInLoop = true;
     this.#reader ??= this.#read(events);
     this.#drive.turn(batch, this.#silent());
     await this.#awaitStep();
@@ -104,7 +103,6 @@ export class Live {
     this.#reader = null;
     this.#error = error; // the end of the stream is none
     await this.#drive.halt();
-    this.#session.lease.isInLoop = false;
   }
 
   /** Skips the readings that have waited since the last loop, because they may be of any age. */
@@ -148,6 +146,9 @@ export class Live {
             break;
           case "robot":
             this.#skipped += event.lost ?? 0;
+            break;
+          case "interrupted":
+            this.#drive.noteInterrupted(event);
             break;
           case "failure": throw event.error;
           case "gap":

@@ -1,11 +1,12 @@
 """Sends the commands of live steps. A velocity is bounded, and extended while the loop advances."""
 
 import asyncio
+import contextlib
 import logging
 import math
 import time
 from collections import deque
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Coroutine
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -13,11 +14,11 @@ from .commands import is_overtaken, is_superseded
 from .errors import CallboardError, unavailable
 from .halts import cancelled_by, cancels, ends_motions, is_halt, share_robot
 from .hold import has_pattern, refused_by_hold, require_confirmed
-from .lease import WARN_INTERVAL
 from .messages import Message
 
 BOUND = 0.5  # s that a velocity outlasts the step that sent or extended it
 EXTEND_BELOW = 0.45  # s left
+LEAST_EXTENSION = 0.001  # s
 LONGEST = 3600  # s, of a duration that a broker accepts
 # A velocity or extension delays the robot's next command by at most STREAM_INTERVAL. Of those
 # that are then still unanswered, there are at most MAX_LANE_OVERLAP for a robot.
@@ -37,7 +38,7 @@ _log = logging.getLogger("callboard")
 class _Velocity:
     device: Message  # the fields of a command that name it
     until: float  # the broker's deadline, if all extensions succeed
-    end: float  # of the duration that the controller gave, at real speed
+    has_duration: bool  # the controller gave one
     why: str = ""  # it is no longer extended
 
 
@@ -59,9 +60,15 @@ class _Lane:
     awaited: _Job | None = None  # the next job waits for its answer
     unanswered: set[asyncio.Task[None]] = field(default_factory=set)
     running: _Velocity | None = None
+    has_driven: bool = False  # the loop has sent a velocity
     goal: bool = False  # one may be running
-    warned: float = -math.inf
     confirmed_until: float = 0  # the latest deadline that the broker has confirmed since the robot started; 0: none
+
+    def track(self, request: Coroutine[None, None, None]) -> None:
+        """Starts a request, which is unanswered until it returns."""
+        task = asyncio.create_task(request)
+        self.unanswered.add(task)
+        task.add_done_callback(self.unanswered.discard)
 
     def repeats_zero(self, halt: _Job) -> bool:
         """Reports whether a halt only renews the velocity of 0 that was sent last."""
@@ -78,12 +85,13 @@ class _Lane:
 
 
 class Drive:
-    def __init__(self, send: Send, may_overlap: Callable[[Message], bool], is_backlogged: Callable[[], bool]) -> None:
+    def __init__(self, send: Send, may_overlap: Callable[[Message], bool], is_backlogged: Callable[[], bool], warn: Callable[[str, str], None]) -> None:
         self.refusal: CallboardError | None = None  # the first
         self._send = send
         self._lanes: dict[str, _Lane] = {}
         self._may_overlap = may_overlap
         self._is_backlogged = is_backlogged
+        self._warn = warn
         self._limited_by: dict[str, list[str]] = {}
         self._interrupted: dict[str, str] = {}
 
@@ -92,9 +100,7 @@ class Drive:
         now = time.monotonic()
         for lane in self._lanes.values():
             if (v := lane.running) and now >= v.until:
-                lane.running = None
-                if v.until < v.end:
-                    self._interrupt(lane, v.why or TOO_SLOW)
+                self._expire(lane, v)
         for command in batch:
             self._start(command, now)
         for command in batch:  # only now, because a step's velocity replaces its earlier one
@@ -106,6 +112,12 @@ class Drive:
                     v.until = now + BOUND
                     lane.latest = _Job({**v.device, "name": "extend", "args": []}, v, v.until)
                     self._send_job(lane, lane.latest)
+
+    def note_interrupted(self, robot: str, reason: str) -> None:
+        """Takes the broker's event. The answers to the loop's own commands report their interruptions sooner."""
+        lane = self._lanes.get(robot)
+        if not lane or not lane.has_driven:
+            self._interrupted[robot] = reason
 
     def report(self) -> tuple[dict[str, list[str]], dict[str, str]]:
         """Returns the reductions and interruptions since the last call."""
@@ -122,6 +134,21 @@ class Drive:
         while unanswered := [task for lane in self._lanes.values() for task in lane.unanswered]:
             await asyncio.wait(unanswered)
 
+    def _expire(self, lane: _Lane, v: _Velocity) -> None:
+        """Gives up a velocity that was not extended in time."""
+        lane.running = None
+        if v.has_duration:
+            lane.track(self._ask_for_outcome(lane, v))
+        else:
+            self._interrupt(lane, v.why or TOO_SLOW)
+
+    async def _ask_for_outcome(self, lane: _Lane, v: _Velocity) -> None:
+        """Only the broker knows whether the duration had passed first, because that counts the robot's time."""
+        with contextlib.suppress(CallboardError):
+            if _is_finished(await self._send({**v.device, "name": "extend", "args": [LEAST_EXTENSION]})):
+                return
+        self._interrupt(lane, v.why or TOO_SLOW)
+
     def _start(self, command: Message, now: float) -> None:
         """Adds a command to its lane, or sends it if it must not wait."""
         robot, name, args = command["robot"], command["name"], command.get("args", [])
@@ -133,12 +160,13 @@ class Drive:
         if name == "velocity" and (duration := _duration(args)):
             speeds = [*args, 0, 0][:3]
             device = {k: v for k, v in command.items() if k not in ("name", "args")}
-            v = _Velocity(device, now + BOUND, now + duration)
+            v = _Velocity(device, now + BOUND, duration < math.inf)
             job = _Job({**command, "args": speeds, "untimed": True, "streamed": True}, v, v.until)
-            if duration < math.inf:
+            if v.has_duration:
                 job.command["ends_after"] = duration
             if not lane.running:
                 lane.confirmed_until = 0
+            lane.has_driven = True
             lane.running = v if any(speeds) else None
             if lane.jobs and (last := lane.jobs[-1].velocity) and last.device == device:
                 lane.jobs.pop()  # it would be replaced at once
@@ -188,9 +216,7 @@ class Drive:
         """Passes a job to the client's queue. Tasks start in the order of their creation."""
         lane.last_sent = job
         lane.awaited = job
-        task = asyncio.create_task(self._attempt(lane, job))
-        lane.unanswered.add(task)
-        task.add_done_callback(lane.unanswered.discard)
+        lane.track(self._attempt(lane, job))
         if job.velocity:
             asyncio.get_running_loop().call_later(STREAM_INTERVAL, self._limit_wait, lane, job)
 
@@ -226,7 +252,7 @@ class Drive:
             lane.goal = False
         if isinstance(result, dict) and result.get("limited_by"):
             self._limited_by[lane.robot] = result["limited_by"]
-        if isinstance(result, dict) and result.get("finished") and lane.running is job.velocity:
+        if _is_finished(result) and lane.running is job.velocity:
             lane.running = None
         if job.velocity and lane.running:
             self._confirm(lane, job)
@@ -273,9 +299,12 @@ class Drive:
 
     def _interrupt(self, lane: _Lane, why: str) -> None:
         self._interrupted[lane.robot] = why
-        if (now := time.monotonic()) - lane.warned >= WARN_INTERVAL:
-            lane.warned = now
-            _log.warning("callboard: the velocity of robot %r was interrupted: %s", lane.robot, why)
+        self._warn(lane.robot, why)
+
+
+def _is_finished(result: object) -> bool:
+    """Reports whether the result of an extend says that the velocity's duration has passed."""
+    return isinstance(result, dict) and bool(result.get("finished"))
 
 
 def _duration(args: list[Any]) -> float:

@@ -17,7 +17,6 @@ WARN_INTERVAL = 10.0  # s, for each robot
 
 class Lease:
     def __init__(self, send: Callable[[Message], None], date: Callable[[Message], Message]) -> None:
-        self.is_in_loop = False  # a live steps loop logs the interruptions
         self._send = send
         self._date = date
         self._name = secrets.token_hex(12)
@@ -57,8 +56,7 @@ class Lease:
             self._send({"op": "renew", "end": True})
 
     def warn_of_interruption(self, robot: str, reason: str) -> None:
-        if not self.is_in_loop:
-            self._warn(robot, "was interrupted", reason)
+        self._warn(robot, "was interrupted", reason)
 
     def warn_of_result(self, command: Message, result: Any) -> None:
         """Logs the warnings about a velocity, whose result few programs read."""

@@ -7,7 +7,7 @@ from typing import NamedTuple
 
 from .drive import Drive, Send
 from .errors import CallboardError, closed
-from .events import PREVIOUS_SESSION, Failure, Fault, Gap, Notification, Robot
+from .events import PREVIOUS_SESSION, Failure, Fault, Gap, Interrupted, Notification, Robot
 from .messages import Message
 from .replay import Replay
 from .session import Session
@@ -28,7 +28,7 @@ class Formed(NamedTuple):
 class Live:
     def __init__(self, session: Session, next_event: Callable[[], Awaitable[object]], send: Send, first: list[Notification]) -> None:
         self._started = time.monotonic()
-        self.drive = Drive(send, session.may_overlap, session.is_backlogged)
+        self.drive = Drive(send, session.may_overlap, session.is_backlogged, session.lease.warn_of_interruption)
         self._session, self._next_event = session, next_event
         self._reader: asyncio.Task[None] | None = None
         self._pending: dict[object, Notification] = {}
@@ -43,7 +43,6 @@ class Live:
     async def step(self, batch: list[Message]) -> Formed:
         """Sends and empties the batch, and waits for the next step."""
         self._check()
-        self._session.lease.is_in_loop = True
         self._reader = self._reader or asyncio.create_task(self._read())
         self.drive.turn(batch, self._silent())
         batch.clear()
@@ -86,7 +85,6 @@ class Live:
             reader.cancel()
             await asyncio.wait([reader])
             await self.drive.halt()
-            self._session.lease.is_in_loop = False
 
     def _check(self) -> None:
         if error := self.drive.refusal or self._error:
@@ -108,6 +106,8 @@ class Live:
                         self._add(event)
                     case Robot():
                         self._skipped += event.lost or 0
+                    case Interrupted():
+                        self.drive.note_interrupted(event.robot, event.reason)
                     case Failure():
                         raise event.error
                     case Gap() if event.source == PREVIOUS_SESSION:
