@@ -12,7 +12,9 @@ import (
 
 const (
 	renewInterval = 500 * time.Millisecond
-	warnInterval  = 10 * time.Second // for each robot
+	leaseTerm     = 3300 * time.Millisecond // for which a broker keeps a lease
+	leaseBackoff  = 250 * time.Millisecond  // at most, while a reconnect can save the lease
+	warnInterval  = 10 * time.Second        // for each robot
 )
 
 // Interrupted reports that a velocity of this client has ended, neither by its duration nor by a later
@@ -62,6 +64,16 @@ func (c *Client) renew() {
 		renewal.Issued = clock.at(time.Now())
 	}
 	c.conn.send(renewal)
+}
+
+// limitBackoff shortens a wait for the next attempt to connect, while that can keep a robot driving.
+func (c *Client) limitBackoff(backoff time.Duration) time.Duration {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if len(c.lease.driving) > 0 && time.Since(c.lost) < leaseTerm {
+		return min(backoff, leaseBackoff)
+	}
+	return backoff
 }
 
 // endLease stops the client's velocities, without waiting for the rest of a close.

@@ -245,6 +245,7 @@ func (r *roamer) lost(conn *connection, err error) error {
 // wait lets some time pass before the next search.
 func (r *roamer) wait() {
 	r.waiting = true
+	r.backoff = r.c.limitBackoff(r.backoff)
 	r.retry.Reset(r.backoff/2 + time.Duration(r.c.config.Jitter()*float64(r.backoff/2)))
 	r.backoff = min(2*r.backoff, r.c.config.BackoffMax)
 }

@@ -2,6 +2,8 @@ import { isHalt } from "./halts.js";
 import { randomKey } from "./tasks.js";
 
 const renewInterval = 500; // ms
+const term = 3300; // ms for which a broker keeps a lease
+const longestBackoff = 250; // ms, while a reconnect can save the lease
 const warnInterval = 10; // s, for each robot
 
 /** @typedef {{op: string, end?: boolean}} Renewal */
@@ -15,6 +17,7 @@ export class Lease {
   #driving = null;
   /** @type {ReturnType<typeof setTimeout> | undefined} */
   #timer;
+  #renewedAt = -Infinity; // ms
   #dueAt = Infinity; // ms, of the next renewal
   /** @type {Map<string, number>} ms, by robot and problem */
   #warnedAt = new Map();
@@ -54,6 +57,15 @@ export class Lease {
   /** Stands in for the timer, which a hidden tab throttles. */
   renewIfDue() { if (performance.now() > this.#dueAt) this.renew(); }
 
+  /**
+   * Shortens a wait for the next attempt to connect, while that can keep a robot driving.
+   * @param {number} backoff ms
+   */
+  limitBackoff(backoff) {
+    const isAtStake = this.#driving?.length && performance.now() < this.#renewedAt + term;
+    return isAtStake ? Math.min(backoff, longestBackoff) : backoff;
+  }
+
   pause() {
     clearTimeout(this.#timer);
     this.#dueAt = Infinity;
@@ -87,7 +99,8 @@ export class Lease {
 
   #schedule() {
     clearTimeout(this.#timer);
-    this.#dueAt = performance.now() + renewInterval;
+    this.#renewedAt = performance.now();
+    this.#dueAt = this.#renewedAt + renewInterval;
     this.#timer = setTimeout(() => this.renew(), renewInterval);
     this.#timer.unref?.(); // only Node has it
   }

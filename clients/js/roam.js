@@ -120,6 +120,7 @@ export class Roamer {
 
   /** Lets some time pass before the next search. */
   #wait(error) {
+    this.#backoff = this.#session.lease.limitBackoff(this.#backoff);
     const wait = this.#backoff * (0.5 + Math.random() / 2);
     this.#backoff = Math.min(2 * this.#backoff, this.#config.backoff[1]);
     this.#retryIn(wait, error);

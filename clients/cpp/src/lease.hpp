@@ -43,6 +43,12 @@ class Lease {
     if (link_.now >= due_at_) renew();
   }
 
+  // Shortens a wait for the next attempt to connect, while that can keep a robot driving.
+  double limit_backoff(double seconds) const {
+    const bool is_at_stake = !driving_.empty() && link_.now < link_.detached_at + term;
+    return is_at_stake ? std::min(seconds, longest_backoff) : seconds;
+  }
+
   // Stops the client's velocities.
   void end() {
     if (is_needed() && link_.greeted) link_.send({{"op", "renew"}, {"end", true}});
@@ -60,8 +66,10 @@ class Lease {
   }
 
  private:
-  static constexpr double renew_interval = 0.5;  // s
-  static constexpr double warn_interval = 10;    // s, for each robot
+  static constexpr double renew_interval = 0.5;    // s
+  static constexpr double term = 3.3;              // s for which a broker keeps a lease
+  static constexpr double longest_backoff = 0.25;  // s, while a reconnect can save the lease
+  static constexpr double warn_interval = 10;      // s, for each robot
 
   bool is_needed() const { return !driving_.is_null(); }
 

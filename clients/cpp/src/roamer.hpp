@@ -149,6 +149,7 @@ class Roamer {
   }
 
   void back_off() {
+    backoff_ = session_.lease.limit_backoff(backoff_);
     search_at_ = link_.now + backoff_ * std::uniform_real_distribution<>(0.5, 1)(jitter_);
     backoff_ = std::min(2 * backoff_, config_.max_backoff.count());
   }

@@ -12,6 +12,8 @@ from .logs import report
 from .messages import Message
 
 RENEW_INTERVAL = 0.5  # s
+TERM = 3.3  # s for which a broker keeps a lease
+LONGEST_BACKOFF = 0.25  # s, while a reconnect can save the lease
 WARN_INTERVAL = 10.0  # s, for each robot
 
 
@@ -21,6 +23,7 @@ class Lease:
         self._date = date
         self._name = secrets.token_hex(12)
         self._driving: list[str] | None = None  # as the broker has last reported; None until a velocity needs the lease
+        self._renewed_at = -math.inf
         self._timer: asyncio.TimerHandle | None = None
         self._warned_at: dict[tuple[str, str], float] = {}  # by robot and problem
 
@@ -44,6 +47,11 @@ class Lease:
             self._send(self._date({"op": "renew"}))
             self._schedule()
 
+    def limit_backoff(self, seconds: float) -> float:
+        """Shortens a wait for the next attempt to connect, while that can keep a robot driving."""
+        is_at_stake = self._driving and time.monotonic() < self._renewed_at + TERM
+        return min(seconds, LONGEST_BACKOFF) if is_at_stake else seconds
+
     def pause(self) -> None:
         if self._timer:
             self._timer.cancel()
@@ -66,6 +74,7 @@ class Lease:
 
     def _schedule(self) -> None:
         self.pause()
+        self._renewed_at = time.monotonic()
         self._timer = asyncio.get_running_loop().call_later(RENEW_INTERVAL, self.renew)
 
     def _warn(self, robot: str, problem: str, reason: str) -> None:

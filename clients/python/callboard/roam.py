@@ -163,6 +163,7 @@ class Roamer:
 
     def _wait(self) -> None:
         """Lets some time pass before the next search."""
+        self._backoff = self._session.lease.limit_backoff(self._backoff)
         wait = self._backoff * random.uniform(0.5, 1)
         self._backoff = min(2 * self._backoff, self._config.backoff[1])
         self._retry_in(wait)
