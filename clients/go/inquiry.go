@@ -83,9 +83,7 @@ func (c *Client) startInquiry(message func(id string, attachment uint64) any) (*
 // awaitInquiry returns an inquiry's result. From the deadline on, it fails with errNoBroker if the
 // client has none. A zero deadline never comes.
 func (c *Client) awaitInquiry(ctx context.Context, q *inquiry, deadline time.Time) (json.RawMessage, error) {
-	c.queue.callers.Add(1)
-	defer c.queue.callers.Add(-1)
-	signal(c.queue.drain) // a reconnect may be waiting for room
+	defer c.queue.useReserve()()
 	var overdue <-chan time.Time
 	if !deadline.IsZero() {
 		overdue = time.After(time.Until(deadline))

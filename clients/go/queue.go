@@ -49,7 +49,7 @@ type queue struct {
 
 	lockstep   atomic.Bool  // lifts the limits, because a step must arrive whole
 	unattended atomic.Bool  // the program has never asked for an event
-	callers    atomic.Int32 // reads and waits that are open
+	callers    atomic.Int32 // commands, reads and waits that are open
 }
 
 func newQueue(maxCount, maxBytes int) *queue {
@@ -81,6 +81,13 @@ func (q *queue) fits(bytes int) bool {
 		return (count-reserveCount)/2 < q.maxCount && q.bytes-reserveBytes < q.maxBytes
 	}
 	return count < q.maxCount && (count == 0 || q.bytes+bytes <= q.maxBytes)
+}
+
+// useReserve begins a call, during which the program may be unable to take events.
+func (q *queue) useReserve() (end func()) {
+	q.callers.Add(1)
+	signal(q.drain) // a reconnect may be waiting for room
+	return func() { q.callers.Add(-1) }
 }
 
 // mayUseReserve reports whether the program cannot be expected to take events now.

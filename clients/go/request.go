@@ -105,6 +105,7 @@ func (c *Client) newRequest(message func(id string) any) *request {
 }
 
 func (c *Client) awaitReply(ctx context.Context, r *request) (json.RawMessage, error) {
+	defer c.queue.useReserve()()
 	select {
 	case a := <-r.answer:
 		return a.result, a.err

@@ -1,6 +1,6 @@
 import { Items } from "./unread.js";
 
-// The queue has this much more room while the program reads or waits.
+// The queue has this much more room while the program is in a call.
 const reserveCount = 1 << 16;
 const reserveBytes = 64 << 20;
 
@@ -13,7 +13,7 @@ export class Queue {
   #items = new Items();
   #bytes = 0;
   #busy = false;
-  #callers = 0; // open reads and waits
+  #callers = 0; // open commands, reads and waits
   #drained = null; // called when half is free
   #maxCount;
   #maxBytes;
@@ -41,7 +41,8 @@ export class Queue {
 
   /**
    * Awaits a call during which the program may be unable to take events.
-   * @param {Promise<unknown>} answer
+   * @template T
+   * @param {Promise<T>} answer
    */
   async usingReserve(answer) {
     this.#callers++;

@@ -299,7 +299,8 @@ export class Session {
   async request(message, signal) {
     this.requireOpen();
     checkSize(message);
-    const result = await (message.key ? this.tasks.ask(message, { ttl: message.ttl, signal }) : this.#requests.ask(message, signal));
+    const answer = message.key ? this.tasks.ask(message, { ttl: message.ttl, signal }) : this.#requests.ask(message, signal);
+    const result = await this.#queue.usingReserve(answer);
     this.lease.warnOfResult(message, result);
     return result;
   }

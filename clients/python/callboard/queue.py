@@ -11,7 +11,7 @@ from .belief import Revision
 from .events import Event, Stepped
 from .sequences import Sequence
 
-# The queue has this much more room for other events until the program listens, and while it reads or waits.
+# The queue has this much more room for other events until the program listens, and while it is in a call.
 RESERVE_COUNT = 1 << 16
 RESERVE_SIZE = 64 << 20
 
@@ -44,7 +44,7 @@ class Queue:
         self.lockstep = False  # lifts the limits, because a step must arrive whole
         self.listening = False  # the program has asked for an event
         self.keeps_backlog = False  # of a resumed client: unread notifications use the reserve, and are not acknowledged
-        self._callers = 0  # open reads and waits
+        self._callers = 0  # open commands, reads and waits
         self._closed = False
         self._ready = asyncio.Event()
         self._drained = asyncio.Event()

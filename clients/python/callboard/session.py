@@ -274,11 +274,12 @@ class Session:
 
     async def request(self, message: Message) -> Any:
         """Sends a command or list once attached, and returns its reply's result."""
-        if message.get("key"):
-            result = await self.tasks.ask(message, message.get("ttl"))
-        else:
-            check_size(message)
-            result = await self._requests.ask(message)
+        with self._queue.using_reserve():
+            if message.get("key"):
+                result = await self.tasks.ask(message, message.get("ttl"))
+            else:
+                check_size(message)
+                result = await self._requests.ask(message)
         self.lease.warn_of_result(message, result)
         return result
 
