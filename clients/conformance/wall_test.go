@@ -149,6 +149,13 @@ func testWallInRuns(t *testing.T, wall []string) {
 		t.Errorf("the same program gave the digests %s and %s", first, second)
 	}
 	runWall(t, binary, wall, filepath.Join(folder, "lane-seed-1.mcap"))
+	cutShort := "'" + strings.Join(wall, "' '") + "'"
+	if !strings.Contains(t.Name(), "cpp") && !strings.Contains(t.Name(), "Cpp") { // that example catches and prints the error
+		cutShort += " 2>/dev/null"
+	}
+	if out, err := exec.Command(binary, "run", world, "--duration", "0.5", "--controller", cutShort).CombinedOutput(); err != nil {
+		t.Errorf("a run that ends during a wait: %v\n%s", err, out)
+	}
 }
 
 // runWall returns the digest of a run, which must pass and in which the program must print its x and a match.

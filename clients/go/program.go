@@ -2,9 +2,12 @@ package callboard
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	ossignal "os/signal"
+
+	"callboard/subscribe/protocol"
 )
 
 // interruptedStatus is the exit status that a shell reports after Ctrl-C.
@@ -15,7 +18,7 @@ const interruptedStatus = 130
 //	func main() { callboard.Main(callboard.Config{}, patrol) }
 //
 // Ctrl-C cancels ctx, and the process exits quietly with status 130 once program has returned. A second
-// Ctrl-C kills it. Any other error is printed, and the process exits with status 1.
+// Ctrl-C kills it. The error ended is no failure. Any other is printed, and the process exits with status 1.
 func Main(config Config, program func(ctx context.Context, c *Client) error) {
 	ctx, stop := ossignal.NotifyContext(context.Background(), os.Interrupt)
 	defer stop()
@@ -27,6 +30,9 @@ func Main(config Config, program func(ctx context.Context, c *Client) error) {
 	}
 	if ctx.Err() != nil {
 		os.Exit(interruptedStatus)
+	}
+	if e, is := errors.AsType[*Error](err); is && e.Code == protocol.CodeEnded {
+		return
 	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)

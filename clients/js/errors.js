@@ -8,7 +8,22 @@ export class CallboardError extends Error {
     this.position = info.position ?? null;
     this.id = info.id ?? null;
     this.attachment = info.attachment ?? null;
+    if (this.code === "ended") exitQuietlyIfUncaught();
   }
+}
+
+/** Lets the end of a run end a Node program with status 0. */
+function exitQuietlyIfUncaught() {
+  const { process } = globalThis;
+  process?.off?.("uncaughtExceptionMonitor", exitIfEnded);
+  process?.on?.("uncaughtExceptionMonitor", exitIfEnded);
+}
+
+/** @param {unknown} error */
+function exitIfEnded(error) {
+  const { process } = globalThis;
+  const isEnded = error instanceof CallboardError && error.code === "ended";
+  if (isEnded && process.listenerCount("uncaughtException") === 0) process.exit();
 }
 
 export const unavailable = (message) => new CallboardError({ code: "unavailable", message });

@@ -1,5 +1,8 @@
 // The public API. The other parts are headers, so that the JSON templates are compiled once.
+#include <cstdio>
 #include <cstdlib>
+#include <exception>
+#include <iostream>
 
 #include "waiter.hpp"
 
@@ -37,6 +40,27 @@ std::generator<Event> matches_of(detail::Engine& engine, Json request) {
 
 bool holds(const Match& match) { return match.state.value_or(true); }
 
+bool is_ended(const std::exception_ptr& uncaught) try {
+  if (uncaught) std::rethrow_exception(uncaught);
+  return false;
+} catch (const Error& error) {
+  return error.code() == "ended";
+} catch (...) {
+  return false;
+}
+
+// Lets the end of a run end the program with status 0. The client's thread still runs then, so no destructor may.
+void exit_quietly_if_uncaught() {
+  static const std::terminate_handler previous = std::set_terminate([] {
+    if (is_ended(std::current_exception())) {
+      std::cout.flush();
+      std::ignore = std::fflush(nullptr);
+      std::_Exit(EXIT_SUCCESS);
+    }
+    previous();
+  });
+}
+
 }  // namespace
 
 const std::string& Event::type() const { return message_->type; }
@@ -64,6 +88,7 @@ bool Reply::ready() const { return outcome_.wait_for(std::chrono::seconds(0)) ==
 
 Json Reply::get() const {
   const Json& outcome = outcome_.get();
+  if (field(outcome, "code") == "ended") exit_quietly_if_uncaught();
   if (outcome.contains("code")) throw Error(string_field(outcome, "code"), string_field(outcome, "message"), field(outcome, "details"));
   return field(outcome, "result");
 }

@@ -11,15 +11,15 @@ type Hook = Callable[[type[BaseException], BaseException, TracebackType | None],
 
 
 class _QuietHook:
-    """A sys.excepthook that prints nothing for KeyboardInterrupt, and one line for the end of a run."""
+    """A sys.excepthook that prints nothing for KeyboardInterrupt, and exits with status 0 at the end of a run."""
 
     def __init__(self, previous: Hook) -> None:
         self._previous = previous
 
     def __call__(self, kind: type[BaseException], error: BaseException, trace: TracebackType | None) -> None:
         if _is_end_of_run(error):
-            print("callboard: the run is over", file=sys.stderr)
-        elif not isinstance(error, KeyboardInterrupt):
+            raise SystemExit
+        if not isinstance(error, KeyboardInterrupt):
             self._previous(kind, error, trace)
 
 

@@ -430,8 +430,8 @@ func (c *Controller) exited() error {
 	if state.Success() && (c.stepped.Done || mayLeaveEarly) {
 		return nil
 	}
-	if c.refusals.hasRaisedEnded() && showsOnlyEnded(c.process.stop()) {
-		return nil // it has not caught that error
+	if c.refusals.hasRaisedEnded() && hasExitedByEnded(state.ExitCode(), c.process.stop()) {
+		return nil
 	}
 	message := "the controller " + ending(state)
 	switch {

@@ -95,6 +95,15 @@ var scripts = map[string]func(s script){
 		fmt.Fprintf(os.Stderr, "%[1]s\n%[2]v\n%[1]s\nAssertionError\n", "Traceback (most recent call last):", err)
 		os.Exit(1)
 	},
+	"reported": func(s script) { log.Fatal(s.Sleep(s.ctx, "r0", time.Minute)) },
+	"reported-crash": func(s script) {
+		log.Print(s.Sleep(s.ctx, "r0", time.Minute))
+		log.Fatal("the results cannot be written")
+	},
+	"reported-kill": func(s script) {
+		log.Print(s.Sleep(s.ctx, "r0", time.Minute))
+		must(0, must(os.FindProcess(os.Getpid())).Kill())
+	},
 	"late-crash": func(s script) {
 		printCode(s.Sleep(s.ctx, "r0", time.Minute))
 		os.Exit(1)
@@ -198,7 +207,10 @@ func TestTasksShareARun(t *testing.T) {
 }
 
 func TestOnlyEndedIsNoCrash(t *testing.T) {
-	for name, want := range map[string]string{"uncaught": "<nil>", "crash": "status 1 at 1 s", "late-crash": "status 1 after the last step", "chained-crash": "status 1 after the last step"} {
+	for name, want := range map[string]string{
+		"uncaught": "<nil>", "reported": "<nil>", "crash": "status 1 at 1 s", "late-crash": "status 1 after the last step",
+		"chained-crash": "status 1 after the last step", "reported-crash": "status 1 after the last step", "reported-kill": "after the last step",
+	} {
 		if _, err := runScript(t, name); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%s: the error is %v; expected %s", name, err, want)
 		}
