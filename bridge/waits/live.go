@@ -88,6 +88,7 @@ func (s *Set) followClock(ctx context.Context, w *wait) {
 	lookedAt := time.Now()
 	for {
 		pause := s.countTime(ctx, w, &lookedAt)
+		s.markEnd(ctx, w)
 		wake.Signal(w.changed)
 		select {
 		case <-time.After(pause):
@@ -97,6 +98,25 @@ func (s *Set) followClock(ctx context.Context, w *wait) {
 		}
 		s.reviewAwaited(ctx, w)
 	}
+}
+
+// markEnd has a wait whose counted time has passed end behind the matches that are still on their way.
+func (s *Set) markEnd(ctx context.Context, w *wait) {
+	w.mu.Lock()
+	clock := w.cursor.Clock
+	isDue := w.spec.Timeout != nil && clock.hasReached(*w.spec.Timeout) && !w.isSleep() && !w.hasEnded() && !w.hasMarker
+	w.mu.Unlock()
+	if !isDue {
+		return
+	}
+	robots := w.spec.Robots
+	if clock.Time != nil {
+		robots = []string{clock.Robot}
+	}
+	err := s.config.Broker.Subscribe(ctx, w.conn, protocol.Subscribe{Op: protocol.OpSubscribe, Subscription: trueAfter(markerID, robots, 0)})
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.hasMarker = err == nil // otherwise the next look tries again
 }
 
 func (s *Set) look(ctx context.Context, robot string) (subscribe.RobotClock, error) {

@@ -36,6 +36,9 @@ func (o outbox) Notify(n protocol.Notify, _ time.Time) {
 			if m.ID == timerID && m.State != nil && !m.Blind {
 				o.noteTimer(n.Robot, *m.State)
 			}
+			if m.ID == markerID {
+				o.timeOut()
+			}
 		}
 	})
 }

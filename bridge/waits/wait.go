@@ -13,8 +13,11 @@ import (
 	"callboard/subscribe/protocol"
 )
 
-// timerID is the subscription that becomes true at a live wait's timeout.
-const timerID = "timer"
+// The subscriptions that end a live wait.
+const (
+	timerID  = "timer"  // becomes true at the timeout
+	markerID = "marker" // is made once the counted time has passed, so its first state follows the earlier matches
+)
 
 // wait is one open wait. Its fields below mu belong to that.
 type wait struct {
@@ -36,6 +39,7 @@ type wait struct {
 	isOver     bool     // likewise: its time has passed
 	returned   []string // the robots of which the client has yet to learn that they were away
 	isUnknown  bool     // no broker knew the robot of its clock at the last look
+	hasMarker  bool
 	timed      []string // the other robots that have a timer
 	onFault    func()   // is called when the client gets the fault; nil: nothing is
 	heldAt     *int64   // in a run, the step at which it may not answer
@@ -64,12 +68,17 @@ func (w *wait) hello(broker string, hasTimer bool) protocol.Hello {
 	}
 	if hasTimer && w.spec.Timeout != nil && !w.spec.End {
 		const leastTime = 0.001 // s, so that the latest readings are tested first
-		m.Subscriptions = append(m.Subscriptions, protocol.Subscription{
-			ID: timerID, Condition: "true", Robots: w.spec.Robots, Trigger: protocol.TriggerChange, Initial: true,
-			For: max(*w.spec.Timeout, leastTime), Select: map[string]string{"none": "0"},
-		})
+		m.Subscriptions = append(m.Subscriptions, trueAfter(timerID, w.spec.Robots, max(*w.spec.Timeout, leastTime)))
 	}
 	return m
+}
+
+// trueAfter returns a subscription whose state becomes true after some seconds of each robot's time.
+func trueAfter(id string, robots []string, seconds float64) protocol.Subscription {
+	return protocol.Subscription{
+		ID: id, Condition: "true", Robots: robots, Trigger: protocol.TriggerChange, Initial: true,
+		For: seconds, Select: map[string]string{"none": "0"},
+	}
 }
 
 func (w *wait) isSleep() bool { return w.spec.Condition == "" }

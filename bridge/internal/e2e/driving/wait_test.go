@@ -454,6 +454,39 @@ func TestWaitCountsTheRobotsTime(t *testing.T) {
 			wantNear(s.Rig, "the wait", time.Since(began).Seconds(), 2.5, 0.6)
 		})
 	}
+	inLane(t, "a slow watch whose timer has begun at an old reading", laneSettings{}, func(s *lane) {
+		open := func() error {
+			return s.program.Publish(s.Context(), callboard.Reading{Robot: "door", Fields: map[string]any{"open": true}})
+		}
+		s.Must(open())
+		time.Sleep(time.Minute)
+		defer s.Go(func(ctx context.Context) (err error) {
+			for ctx.Err() == nil && err == nil {
+				time.Sleep(700 * time.Millisecond)
+				err = open()
+			}
+			return err
+		})()
+		count := 0
+		for _, err := range s.program.Watch(s.Context(), callboard.Wait{Condition: "true", Robot: "door", Timeout: 10 * time.Second}) {
+			s.Must(err)
+			if count++; count > 30 {
+				break
+			}
+			time.Sleep(2 * time.Second)
+		}
+		wantNear(s.Rig, "the count of matches", float64(count), 10/0.7, 2)
+	})
+	for _, at := range []time.Duration{8150, 8300} {
+		inLane(t, fmt.Sprint("a dropout of a robot that is not driven, after ", int(at), " ms"), laneSettings{}, func(s *lane) {
+			time.AfterFunc(at*time.Millisecond, func() { s.robot.Mute(true) })
+			time.AfterFunc((at+600)*time.Millisecond, func() { s.robot.Mute(false) })
+			began := time.Now()
+			err := s.program.waitUntil(callboard.Wait{Condition: "position.x > 9", Robot: "r0", Timeout: 10 * time.Second, AllowBlind: true})
+			wantError(s.Rig, err, protocol.CodeTimeout, "within 10 s")
+			wantNear(s.Rig, "the wait", time.Since(began).Seconds(), 10.5, 0.6)
+		})
+	}
 	inLane(t, "the robot leaves", laneSettings{}, func(s *lane) {
 		time.AfterFunc(4*time.Second, s.player.Stop)
 		began := time.Now()
