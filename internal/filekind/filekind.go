@@ -58,6 +58,9 @@ func Explain(data []byte) string {
 	if begins(head, "PK\x03\x04") || begins(head, "PK\x05\x06") {
 		return "is a zip archive; extract it first, with unzip"
 	}
+	if isTar(head) {
+		return "is a tar archive; extract it first, with tar -xf"
+	}
 	text := charset.Convert(head)
 	switch {
 	case strings.HasPrefix(string(text), "version https://git-lfs."):
@@ -66,6 +69,13 @@ func Explain(data []byte) string {
 		return "is XML for Gazebo, which Callboard cannot read; it reads the worlds of Stage, and ROS maps and bags"
 	}
 	return ""
+}
+
+// isTar recognizes the first header of a POSIX or GNU archive.
+func isTar(head []byte) bool {
+	const magicOffset = 257
+	magic := head[min(len(head), magicOffset):]
+	return begins(magic, "ustar\x00") || begins(magic, "ustar  \x00")
 }
 
 func begins(data []byte, magic string) bool { return bytes.HasPrefix(data, []byte(magic)) }
