@@ -52,6 +52,9 @@ func newWatchTable(env *cmdutil.Env, c *cli.Context, s *callboard.Subscription) 
 		out:    safetext.Raw(env.Stdout), // the cells are already escaped
 		format: cmdclient.NotificationTable{Columns: columns, HasReadings: len(columns) == 0},
 	}
+	if err := t.format.CheckColumns(); err != nil {
+		return nil, err
+	}
 	if c.Bool("wide") {
 		t.widen(env, c.IsSet("resume"))
 		return t, nil
