@@ -12,6 +12,18 @@ const parametersFile = "callboard-parameters.json"
 // Parameters are the values that generated worlds were made with: by world, and then by name.
 type Parameters map[string]map[string]string
 
+// Parameters returns those that a log has noted, or else those of the recorded world.
+func (f *File) Parameters() (Parameters, error) {
+	if f.format == Bag { // it has none, and finding its map is slow
+		return nil, nil
+	}
+	if note := f.readWorldNote(); note != nil && note.Parameters != nil {
+		return note.Parameters, nil
+	}
+	w, _ := f.World() // its callers report the error
+	return w.Parameters()
+}
+
 // Parameters returns those that WithParameters has added, or else those of the floor plans. w may be nil.
 func (w *World) Parameters() (Parameters, error) {
 	all := Parameters{}

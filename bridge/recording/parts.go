@@ -47,6 +47,8 @@ type PartWriter interface {
 	Writer
 	// BeginPart precedes Write. It takes the name of the previous part, or "".
 	BeginPart(previous string) error
+	// NoteWorld follows BeginPart. It takes the world of the recording, or nil.
+	NoteWorld(w *World) error
 	// ContinueIn precedes Close, unless this is the last part.
 	ContinueIn(next string)
 }
@@ -63,7 +65,7 @@ func (w *MCAPWriter) ContinueIn(next string) { w.part.Next = filepath.Base(next)
 // BeginPart implements PartWriter. It also seals the log.
 func (l *LogWriter) BeginPart(previous string) error {
 	_, name := filepath.Split(previous)
-	err := l.writeSeal(sealBegin, sealRemark{Part: Part{Previous: name}})
+	err := l.writeRemark(sealBegin, sealRemark{Part: Part{Previous: name}})
 	l.out.sum = &lineSum{}
 	return err
 }

@@ -41,7 +41,8 @@ type sealRemark struct {
 	lineSum
 }
 
-func (l *LogWriter) writeSeal(mark string, remark sealRemark) error {
+// writeRemark writes a line of JSON that Player's reader ignores.
+func (l *LogWriter) writeRemark(mark string, remark any) error {
 	text, err := json.Marshal(remark)
 	if err != nil {
 		return err
@@ -58,7 +59,7 @@ func (l *LogWriter) endSeal() error {
 		return nil
 	}
 	l.out.sum = nil
-	return l.writeSeal(sealEnd, sealRemark{Part: Part{Next: l.next}, lineSum: *sum})
+	return l.writeRemark(sealEnd, sealRemark{Part: Part{Next: l.next}, lineSum: *sum})
 }
 
 // sealState is what the seal of a log says about it. It is zero without a seal.

@@ -135,7 +135,8 @@ func WorldName(log string) string {
 	return strings.TrimSuffix(name, path.Ext(name)) + ".world.zip"
 }
 
-// World returns the world that was recorded with the run, nil if none was.
+// World returns the world that was recorded with the run, nil if none was. If a log has lost
+// its archive, the error is a *problem.Problem that is a warning.
 func (f *File) World() (*World, error) {
 	if f.format == Bag {
 		return f.bag.World()
@@ -154,7 +155,7 @@ func (f *File) World() (*World, error) {
 		}
 		return w, nil
 	}
-	return nil, nil
+	return nil, f.missingWorld()
 }
 
 func zippedWorld(name string) (*World, error) {
