@@ -31,7 +31,7 @@ func (q *querier) warnOfSetup(ctx context.Context, recordings []scenario.Recordi
 		facts.Floors = []setup.Floor{scenario.Floor(q.scenario.World)}
 	} else {
 		for _, r := range recordings {
-			facts.Floors = append(facts.Floors, scenario.RecordedFloor(r.File))
+			facts.Floors = append(facts.Floors, q.env.Scenarios.RecordedFloor(r.File))
 		}
 	}
 	warnings := slices.Concat(cmdconfig.StartWarnings(facts.Floors), scenario.RecordedWarnings(ctx, facts, recordings))

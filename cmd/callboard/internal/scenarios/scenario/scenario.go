@@ -119,7 +119,7 @@ func Resolve(in Inputs) (*Scenario, error) {
 	s.Config.Zones = bundled.WithZones(in.World, s.Config.Zones)
 	problems = slices.Concat(problems, s.addStartPoses())
 	s.settings = s.Config.Scenario()
-	if problems = slices.Concat(problems, s.addRecordings(in.Recordings), s.Config.CheckConditions()); problems.Err() != nil {
+	if problems = slices.Concat(problems, s.addRecordings(in.Recordings, cache), s.Config.CheckConditions()); problems.Err() != nil {
 		return nil, &Error{problems}
 	}
 	s.Warnings = slices.Concat(problems, s.addLogStarts(in), s.unusedPoseTopics(in))
