@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 	"unicode"
+	"unicode/utf8"
 )
 
 // fieldsOf returns a struct's own fields, all digits of them, by its names in
@@ -29,7 +30,7 @@ func appendFields(b []byte, v reflect.Value) []byte {
 		if i > 0 {
 			b = append(b, ',')
 		}
-		b = append(appendText(b, snake(t.Field(i).Name)), ':')
+		b = appendKey(b, t.Field(i).Name)
 		b = appendValue(b, v.Field(i))
 	}
 	return append(b, '}')
@@ -68,18 +69,18 @@ func appendValue(b []byte, v reflect.Value) []byte {
 	return strconv.AppendUint(b, v.Uint(), 10)
 }
 
-// snake makes PoseError pose_error, and VX vx.
-func snake(name string) string {
-	var out strings.Builder
+// appendKey appends the key of a field in snake case: PoseError is pose_error, and VX is vx.
+func appendKey(b []byte, name string) []byte {
+	b = append(b, '"')
 	var before rune
 	for _, r := range name {
 		if unicode.IsUpper(r) && unicode.IsLower(before) {
-			out.WriteByte('_')
+			b = append(b, '_')
 		}
-		out.WriteRune(unicode.ToLower(r))
+		b = utf8.AppendRune(b, unicode.ToLower(r))
 		before = r
 	}
-	return out.String()
+	return append(b, '"', ':')
 }
 
 // appendSchema appends the JSON schema of a type.
@@ -98,7 +99,7 @@ func appendSchema(b []byte, t reflect.Type, title string, timestamp bool) []byte
 			if i > 0 {
 				b = append(b, ',')
 			}
-			b = append(appendText(b, snake(t.Field(i).Name)), ':')
+			b = appendKey(b, t.Field(i).Name)
 			b = appendSchema(b, t.Field(i).Type, "", false)
 		}
 		return append(b, `}}`...)

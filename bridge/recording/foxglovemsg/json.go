@@ -4,6 +4,7 @@ import (
 	"encoding/base64"
 	"math"
 	"strconv"
+	"unicode/utf8"
 
 	"callboard/player"
 	"callboard/player/iface"
@@ -15,21 +16,26 @@ func appendNumber(b []byte, v float64) []byte {
 	if !(math.Abs(v) < 1e11) {
 		return appendExact(b, v)
 	}
-	n := int64(math.Round(v * 1e4))
-	if n < 0 {
-		b, n = append(b, '-'), -n
+	n := uint64(int64(math.Abs(v)*1e4 + 0.5)) // faster than math.Round, and scans are most of a recording
+	if v < 0 && n > 0 {
+		b = append(b, '-')
 	}
-	b = appendWhole(b, uint64(n/1e4))
-	part := n % 1e4
+	b = appendWhole(b, n/1e4)
+	part := uint32(n % 1e4)
 	if part == 0 {
 		return b
 	}
-	b = append(b, '.', '0'+byte(part/1000), '0'+byte(part/100%10), '0'+byte(part/10%10), '0'+byte(part%10))
+	high, low := 2*(part/100), 2*(part%100)
+	b = append(b, '.', digitPairs[high], digitPairs[high+1], digitPairs[low], digitPairs[low+1])
 	for b[len(b)-1] == '0' {
 		b = b[:len(b)-1]
 	}
 	return b
 }
+
+// digitPairs has the numbers from 00 to 99.
+const digitPairs = "0001020304050607080910111213141516171819202122232425262728293031323334353637383940414243444546474849" +
+	"5051525354555657585960616263646566676869707172737475767778798081828384858687888990919293949596979899"
 
 func appendWhole(b []byte, n uint64) []byte {
 	if n < 10 {
@@ -60,7 +66,7 @@ func appendText(b []byte, s string) []byte {
 			b = append(b, `\u00`...)
 			b = append(b, "0123456789abcdef"[r>>4], "0123456789abcdef"[r&15])
 		default:
-			b = append(b, string(r)...)
+			b = utf8.AppendRune(b, r)
 		}
 	}
 	return append(b, '"')
