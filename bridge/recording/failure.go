@@ -10,6 +10,9 @@ type Failure struct {
 	Message string  `json:"message"`
 }
 
+// IsAbort reports whether the run ended without a verdict on its rules. f may be nil.
+func (f *Failure) IsAbort() bool { return f != nil && f.Rule == "" }
+
 // failureMetadata names the metadata record. Readers that do not know it skip it.
 const failureMetadata = "callboard.failure"
 

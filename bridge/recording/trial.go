@@ -8,6 +8,27 @@ type Trial struct {
 	Experiment string         `json:"experiment"` // a checksum of the settings, without the seed
 	Digest     string         `json:"digest"`     // a checksum of the readings
 	Robots     []Motion       `json:"robots"`
+
+	// Recordings of 0.9 and earlier lack these.
+	Outcome  string   `json:"outcome,omitempty"`  // as run reported it
+	Warnings []string `json:"warnings,omitempty"` // about the controller and the simulator
+	Sweep    Sweep    `json:"sweep,omitzero"`
+}
+
+// Sweep describes what the trials of one command have in common.
+type Sweep struct {
+	Settings      string  `json:"settings"` // for people: the controller, rules and so on
+	Duration      float64 `json:"duration"` // s
+	Axes          []Axis  `json:"axes,omitempty"`
+	HasController bool    `json:"controller,omitempty"`
+	IsStage       bool    `json:"stage,omitempty"`
+}
+
+// Axis is a parameter of a sweep, with its values in the order in which they were given.
+type Axis struct {
+	Name      string   `json:"name"`
+	Values    []string `json:"values"`
+	IsInFiles bool     `json:"in_files,omitempty"` // the world or its configuration uses it
 }
 
 // Motion is what a robot did according to the simulator, whatever its sensors said.
@@ -15,6 +36,7 @@ type Motion struct {
 	Robot      string  `json:"robot"`
 	Distance   float64 `json:"distance"` // m
 	Collisions int     `json:"collisions"`
+	Turned     float64 `json:"turned,omitempty"` // rad; 0.9 and earlier do not store it
 }
 
 // trialMetadata names the metadata record. Readers that do not know it skip it.

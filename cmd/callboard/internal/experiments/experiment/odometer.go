@@ -14,12 +14,7 @@ import (
 const stillDistance = 0.01
 
 // odometer is what each robot of a trial has truly done so far.
-type odometer []robotMotion
-
-type robotMotion struct {
-	recording.Motion
-	turned float64 // rad
-}
+type odometer = []recording.Motion
 
 // modelOdometer follows the robots of the built-in simulator.
 type modelOdometer []odometerRobot
@@ -54,17 +49,7 @@ func (o modelOdometer) step(seconds float64) {
 
 func (o modelOdometer) read() (all odometer) {
 	for _, r := range o {
-		motion := recording.Motion{Robot: r.name, Distance: r.driven, Collisions: r.model.Position().Collisions()}
-		all = append(all, robotMotion{Motion: motion, turned: r.turned})
-	}
-	return all
-}
-
-// motions returns what each robot has done, whether it is selected or not.
-func (o odometer) motions() []recording.Motion {
-	all := make([]recording.Motion, len(o))
-	for i, r := range o {
-		all[i] = r.Motion
+		all = append(all, recording.Motion{Robot: r.name, Distance: r.driven, Collisions: r.model.Position().Collisions(), Turned: r.turned})
 	}
 	return all
 }
@@ -72,25 +57,31 @@ func (o odometer) motions() []recording.Motion {
 // Millimetres rounds a distance in m as results state it.
 func Millimetres(distance float64) float64 { return math.Round(distance*1000) / 1000 }
 
-// report adds the distance and collisions of the robots that match patterns to a result, and with warn a warning about robots that did not move.
-func (o odometer) report(result *Result, patterns []string, warn bool) {
-	var still []string
-	for _, r := range o {
-		if !subscribe.MatchesAny(patterns, r.Robot) {
-			continue
-		}
-		result.Collisions += r.Collisions
-		result.Distance += r.Distance
-		if r.Distance < stillDistance && r.turned < stillDistance {
-			still = append(still, r.Robot)
+// addMotions adds the distance and collisions of the robots that match patterns to a result.
+func (r *Result) addMotions(motions []recording.Motion, patterns []string) {
+	for _, m := range motions {
+		if subscribe.MatchesAny(patterns, m.Robot) {
+			r.Collisions += m.Collisions
+			r.Distance += m.Distance
 		}
 	}
-	result.Distance = Millimetres(result.Distance)
+	r.Distance = Millimetres(r.Distance)
+}
+
+// StillWarnings returns a warning if robots that match patterns did not move in a run with rules.
+func StillWarnings(motions []recording.Motion, patterns []string) []string {
+	var still []string
+	for _, m := range motions {
+		if subscribe.MatchesAny(patterns, m.Robot) && m.Distance < stillDistance && m.Turned < stillDistance {
+			still = append(still, m.Robot)
+		}
+	}
+	if len(still) == 0 {
+		return nil
+	}
 	const named = 3
 	if len(still) > named {
 		still = append(still[:named], fmt.Sprintf("%d more", len(still)-named))
 	}
-	if warn && len(still) > 0 {
-		result.Warnings = append(result.Warnings, "the rules were not tested in motion for robots that never moved: "+strings.Join(still, ", "))
-	}
+	return []string{"the rules were not tested in motion for robots that never moved: " + strings.Join(still, ", ")}
 }

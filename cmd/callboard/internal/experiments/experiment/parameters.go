@@ -133,6 +133,24 @@ func (c Combination) String() string {
 	return strings.Join(parts, " ")
 }
 
+// key is equal only for equal combinations.
+func (c Combination) key() string { return fmt.Sprintf("%q", []Parameter(c)) }
+
+// Value returns the value of a parameter, or "" if there is none of that name.
+func (c Combination) Value(name string) string {
+	for _, p := range c {
+		if p.Name == name {
+			return p.Value
+		}
+	}
+	return ""
+}
+
+// Without returns a copy that lacks a parameter.
+func (c Combination) Without(name string) Combination {
+	return slices.DeleteFunc(slices.Clone(c), func(p Parameter) bool { return p.Name == name })
+}
+
 // Values returns the parameters for JSON: the team as a number, and variables as strings.
 func (c Combination) Values() map[string]any {
 	values := map[string]any{}
@@ -183,6 +201,6 @@ func (c Combination) fileLabel() string {
 	if !altered && len(label) <= maxFileLabel {
 		return label
 	}
-	sum := sha256.Sum256([]byte(fmt.Sprintf("%q", []Parameter(c))))
+	sum := sha256.Sum256([]byte(c.key()))
 	return fmt.Sprintf("%s-%x", label[:min(len(label), maxFileLabel)], sum[:4])
 }

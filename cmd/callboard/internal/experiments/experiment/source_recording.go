@@ -140,7 +140,8 @@ func (p *playback) odometer() (o odometer) {
 		if i := slices.IndexFunc(p.input.motions, func(m recording.Motion) bool { return m.Robot == r.name }); i >= 0 && !hasNext {
 			motion = p.input.motions[i]
 		}
-		o = append(o, robotMotion{Motion: motion, turned: r.odometer.turned})
+		motion.Turned = r.odometer.turned
+		o = append(o, motion)
 	}
 	return o
 }

@@ -50,8 +50,7 @@ func (s *realStage) atRest() (source, error) { return &stillStage{realStage: s},
 
 func (s *realStage) odometer() (o odometer) {
 	for robot, base := range s.bases {
-		motion := recording.Motion{Robot: s.Robots()[robot], Distance: base.Distance(), Collisions: base.Collisions()}
-		o = append(o, robotMotion{Motion: motion, turned: base.turned})
+		o = append(o, recording.Motion{Robot: s.Robots()[robot], Distance: base.Distance(), Collisions: base.Collisions(), Turned: base.turned})
 	}
 	return o
 }

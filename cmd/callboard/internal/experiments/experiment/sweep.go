@@ -162,7 +162,7 @@ func (s *Sweep) Run(ctx context.Context, take func(Result) error) error {
 	}()
 	var takeErr error
 	s.deliverInOrder(finished, func(j job) {
-		s.warnings.add(j.index/len(s.config.Seeds), j.experiment, &j.result)
+		s.warnings.add(j.experiment, &j.result)
 		if takeErr != nil {
 			return
 		}

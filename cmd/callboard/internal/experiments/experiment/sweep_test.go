@@ -9,6 +9,8 @@ import (
 	"testing"
 	"time"
 
+	"callboard/bridge/config"
+	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/sim"
 
 	"github.com/google/go-cmp/cmp"
@@ -121,10 +123,11 @@ func TestSweepEndsEarly(t *testing.T) {
 }
 
 func TestWarnsOfAVariableWithoutEffect(t *testing.T) {
-	c := &Config{Controller: "drive", Vary: []Variable{{"USED", []string{"1", "2"}}, {"UNUSED", []string{"a", "b", "c"}}}}
+	c := &Config{Scenario: &scenario.Scenario{Config: &config.Config{}}, Controller: "drive", Vary: []Variable{{"USED", []string{"1", "2"}}, {"UNUSED", []string{"a", "b", "c"}}}}
 	w := newWarnings(c, nil)
 	for i := range 6 {
-		w.add(i, &Experiment{}, &Result{Outcome: Pass, Digest: combinationAt(c.Axes(), i)[0].Value})
+		combination := combinationAt(c.Axes(), i)
+		w.add(&Experiment{}, &Result{Outcome: Pass, Combination: combination, Digest: combination[0].Value})
 	}
 	if got := w.list(); len(got) != 1 || !strings.HasPrefix(got[0], "--vary UNUSED made no difference") {
 		t.Errorf("warnings: %q", got)

@@ -3,6 +3,7 @@ package experiment
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -21,6 +22,7 @@ type trial struct {
 	judge      judging
 	settings   []func(*player.Device) *player.Device // by robot; see annotator
 	robots     []recording.Motion                    // at the end
+	warnings   []string                              // at the end, about the controller and the source
 	digest     digest
 	controller controller      // nil without one
 	recording  *trialRecording // nil without one
@@ -51,25 +53,27 @@ func (e *Experiment) runTrial(ctx context.Context, seed uint64, record bool, w *
 			err = t.checkSelection(&r)
 		}
 		now = t.stamp()
-		if t.controller != nil {
-			r.Warnings = append(r.Warnings, t.controllerWarnings()...)
+		t.noteWarnings()
+		r.Warnings = append(r.Warnings, t.warnings...)
+		t.robots = t.source.odometer()
+		r.addMotions(t.robots, t.config.Robots)
+		if err == nil && len(t.config.Rules)+len(t.judge.rules) > 0 {
+			r.Warnings = append(r.Warnings, StillWarnings(t.robots, t.config.Robots)...)
 		}
-		for _, warning := range t.source.warnings() {
-			r.Warnings = append(r.Warnings, fmt.Sprintf("seed %d: %s", seed, warning))
-		}
-		driven := t.source.odometer()
-		driven.report(&r, t.config.Robots, err == nil && len(t.config.Rules)+len(t.judge.rules) > 0)
 		verdict := t.verdict(e, &r, now)
 		if t.judge.query != nil {
 			r.Warnings = append(r.Warnings, t.judge.query.GuessWarnings(t.judge.robots)...)
 		}
-		t.robots = driven.motions()
 		if t.config.PerRobot {
 			r.Robots = t.robotResults(verdict)
 		}
 		if r.measured(verdict); err == nil {
 			r.decide(&t.judge, verdict, now)
 		}
+	}
+	hasReadings := t.steps > 0
+	if _, isOfController := errors.AsType[*lockstep.Failure](err); isOfController && !hasReadings && t.recording != nil {
+		hasReadings = t.source.Step(startRecorder{t}) == nil
 	}
 	if t.source != nil {
 		if err := t.source.Close(); err != nil {
@@ -88,11 +92,20 @@ func (e *Experiment) runTrial(ctx context.Context, seed uint64, record bool, w *
 	}
 	r.Digest = t.digest.sum()
 	if t.recording != nil {
-		t.recording.end(&r, e.describe(&r, t.robots), (r.Outcome != Pass || t.config.RecordPasses) && t.steps > 0 && ctx.Err() == nil)
+		t.recording.end(&r, e.describe(t, &r), (r.Outcome != Pass || t.config.RecordPasses) && hasReadings && ctx.Err() == nil)
 	}
 	e.stepped.Add(e.steps - t.steps)
 	r.Took = time.Since(began)
 	return r
+}
+
+func (t *trial) noteWarnings() {
+	if t.controller != nil {
+		t.warnings = t.controllerWarnings()
+	}
+	for _, warning := range t.source.warnings() {
+		t.warnings = append(t.warnings, fmt.Sprintf("seed %d: %s", t.seed, warning))
+	}
 }
 
 func (t *trial) prepare(ctx context.Context, e *Experiment, record bool) (err error) {
@@ -206,7 +219,7 @@ func (t *trial) Changed(robot int, d *player.Device) {
 		t.controller.Changed(d)
 	}
 	if t.recording != nil {
-		t.recording.write(d, recording.Record{Kind: recording.Known, Device: d, Header: player.Header{Timestamp: t.now()}})
+		t.recording.writeDevice(d, t.now())
 	}
 }
 
@@ -225,7 +238,23 @@ func (t *trial) Arrive(robot int, r player.Reading) {
 		t.controller.Arrive(r)
 	}
 	if t.recording != nil {
-		h := player.Header{Addr: r.Device.Addr, Type: player.Data, Subtype: r.Subtype, Timestamp: r.Time}
-		t.recording.write(r.Device, recording.Record{Kind: recording.Data, Device: r.Device, Header: h, Payload: r.Payload, Logged: time.UnixMicro(arrival)})
+		t.recording.writeReading(r, arrival)
 	}
+}
+
+// startRecorder records one step for a trial whose controller has failed before the first, and
+// judges nothing. Readers refuse a file without readings, so a query could not count that error.
+type startRecorder struct{ trial *trial }
+
+// Changed implements simdriver.Receiver.
+func (s startRecorder) Changed(robot int, d *player.Device) {
+	t := s.trial
+	t.recording.writeDevice(t.settings[robot](d), t.now())
+}
+
+// Arrive implements simdriver.Receiver.
+func (s startRecorder) Arrive(robot int, r player.Reading) {
+	t := s.trial
+	r.Device = t.settings[robot](r.Device)
+	t.recording.writeReading(r, t.source.Time().Microseconds())
 }
