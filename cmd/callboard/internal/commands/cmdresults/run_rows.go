@@ -60,6 +60,14 @@ func Heading(name string, value any) experiment.Cell {
 	return experiment.Cell{Name: strings.ToUpper(name), Value: value}
 }
 
+// HeadingOf returns the heading of a column in a table. The user's own names keep their case.
+func HeadingOf(name string) string {
+	if experiment.IsFixedColumn(name) || name == experiment.TeamParameter {
+		return strings.ToUpper(name)
+	}
+	return name
+}
+
 func (r *ResultRows) addToTable(cells []experiment.Cell) {
 	isFirst := len(r.table.Rows) == 0
 	texts := make([]string, len(cells))
@@ -68,11 +76,7 @@ func (r *ResultRows) addToTable(cells []experiment.Cell) {
 		_, isSetting := cell.Value.(experiment.Setting)
 		if isFirst {
 			r.table.Right[i] = !isText && !isSetting
-			name := cell.Name
-			if experiment.IsFixedColumn(name) || name == experiment.TeamParameter {
-				name = strings.ToUpper(name)
-			}
-			r.table.Headings = append(r.table.Headings, name)
+			r.table.Headings = append(r.table.Headings, HeadingOf(cell.Name))
 		}
 		texts[i] = TableText(cell)
 	}

@@ -3,7 +3,9 @@ package cmdresults
 import (
 	"fmt"
 	"math"
+	"time"
 
+	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/experiments/experiment"
 )
 
@@ -34,6 +36,17 @@ func SummaryTableCells(s *experiment.Summary, measures []experiment.Measure, goa
 		)
 	}
 	return cells
+}
+
+// PrintSummaryLegend explains the table of --summary.
+func PrintSummaryLegend(env *cmdutil.Env, goals []string, warmUp time.Duration) {
+	env.Say(env.Stdout, "\nBrackets hold 95 %% confidence intervals.")
+	if len(goals) > 0 {
+		env.Say(env.Stdout, "A .time is when the last robot met that rule, in s: the mean of the ARRIVED runs, without the NEVER runs.")
+	}
+	if warmUp > 0 {
+		env.Say(env.Stdout, "Measures leave out the first %g s. The other columns cover the whole run.", warmUp.Seconds())
+	}
 }
 
 // PassRateText rounds the pass rate, to 1 only if all runs passed and to 0 only if none did.

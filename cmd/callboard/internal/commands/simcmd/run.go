@@ -247,8 +247,8 @@ func runExperiment(ctx context.Context, env *cmdutil.Env, c *cli.Context, plan e
 		}
 	}
 	if c.IsSet("plot") && report.runs > 0 {
-		if err := report.sweepChart().Save(c.String("plot")); err != nil {
-			return fmt.Errorf("--plot: %w", err)
+		if err := report.savePlot(c.String("plot")); err != nil {
+			return err
 		}
 	}
 	if report.runs < e.Runs() {

@@ -188,7 +188,7 @@ func (o *runReport) end() error {
 	if o.rows.IsTable() {
 		notes = o.env.Stdout
 		if len(o.summaries) > 0 && o.flags.Bool("summary") {
-			o.printSummaryLegend()
+			cmdresults.PrintSummaryLegend(o.env, o.goals, o.plan.WarmUp)
 		}
 		o.printRuleTotals()
 	}

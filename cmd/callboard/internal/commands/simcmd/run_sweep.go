@@ -9,8 +9,6 @@ import (
 	"callboard/cmd/callboard/internal/commands/cmdresults"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/experiments/experiment"
-	"callboard/cmd/callboard/internal/recordings/chart"
-	"callboard/internal/phrase"
 
 	"github.com/urfave/cli/v2"
 )
@@ -49,8 +47,10 @@ func sweepFlags(c *cli.Context, teams []int, plan *experiment.Config) error {
 			series *= float64(len(axis.Values))
 		}
 	}
-	if series > chart.MaxSeries {
-		return cmdutil.Usagef("--plot would draw %.0f lines against %s; expected at most %d, or --summary --csv and a plot of your own", series, axes[along].Name, chart.MaxSeries)
+	if len(axes) > 0 {
+		if err := cmdresults.CheckLines(series, axes[along].Name); err != nil {
+			return err
+		}
 	}
 	return cmdresults.CheckPlotFile(c.String("plot"))
 }
@@ -86,28 +86,13 @@ func (o *runReport) endCombination() error {
 	return o.rows.Add(s, s.Cells(o.plan.Measures, o.goals))
 }
 
-// printSummaryLegend explains the table of --summary.
-func (o *runReport) printSummaryLegend() {
-	o.env.Say(o.env.Stdout, "\nBrackets hold 95 %% confidence intervals.")
-	if len(o.goals) > 0 {
-		o.env.Say(o.env.Stdout, "A .time is when the last robot met that rule, in s: the mean of the ARRIVED runs, without the NEVER runs.")
-	}
-	if o.plan.WarmUp > 0 {
-		o.env.Say(o.env.Stdout, "Measures leave out the first %g s. The other columns cover the whole run.", o.plan.WarmUp.Seconds())
-	}
-}
-
-func passRate(s *experiment.Summary) experiment.Estimate {
-	return experiment.EstimateShare(s.Passed, s.Runs)
-}
-
 // plottedAxis returns the index of the parameter along x: that of --plot-x, or else the first that has
 // several values. It returns -1 if --plot-x names no parameter.
 func plottedAxis(c *cli.Context, axes []experiment.Variable) int {
 	if c.IsSet("plot-x") {
 		return slices.IndexFunc(axes, func(axis experiment.Variable) bool { return axis.Name == c.String("plot-x") })
 	}
-	return max(0, slices.IndexFunc(axes, func(axis experiment.Variable) bool { return len(axis.Values) > 1 }))
+	return cmdresults.DefaultAxis(axes)
 }
 
 func unknownAxisError(name string, axes []experiment.Variable) error {
@@ -121,62 +106,12 @@ func unknownAxisError(name string, axes []experiment.Variable) error {
 	return cmdutil.Usagef("--plot-x %q is not a parameter of this sweep; expected %s", name, strings.Join(names, " or "))
 }
 
-// sweepChart returns the chart of the summaries.
-func (o *runReport) sweepChart() *chart.Sweep {
-	c := &chart.Sweep{
-		Title: fmt.Sprintf("%s, %s of %g s: means and 95 %% confidence intervals", o.plan.Scenario.Name, phrase.Plural(o.runs, "run"), o.plan.Duration.Seconds()),
-		Axis:  "world",
-		Ticks: []string{o.plan.Scenario.Name},
+// savePlot draws the summaries.
+func (o *runReport) savePlot(name string) error {
+	plot := cmdresults.SummaryPlot{
+		World: o.plan.Scenario.Name, Runs: o.runs, Duration: o.plan.Duration.Seconds(), WarmUp: o.plan.WarmUp.Seconds(),
+		Axes: o.plan.Axes(), Along: plottedAxis(o.flags, o.plan.Axes()), Summaries: o.summaries,
+		HasRules: len(o.rules) > 0, Measures: o.plan.Measures, Goals: o.goals,
 	}
-	if o.plan.WarmUp > 0 {
-		c.Title += fmt.Sprintf("; measures from %g s", o.plan.WarmUp.Seconds())
-	}
-	axes := o.plan.Axes()
-	along := plottedAxis(o.flags, axes)
-	if len(axes) > 0 {
-		c.Axis = axes[along].Name
-		c.Ticks = axes[along].Values
-	}
-	places := make([]chart.SweepPoint, len(o.summaries))
-	for i, s := range o.summaries {
-		others := slices.Clone(s.Combination)
-		if len(axes) > 0 {
-			places[i].Tick = slices.Index(c.Ticks, others[along].Value)
-			others = slices.Delete(others, along, along+1)
-		}
-		if !slices.Contains(c.Series, others.String()) {
-			c.Series = append(c.Series, others.String())
-		}
-		places[i].Series = slices.Index(c.Series, others.String())
-	}
-	addPanel := func(panel chart.SweepPanel, estimateOf func(*experiment.Summary) experiment.Estimate) {
-		for i, point := range places {
-			if e := estimateOf(&o.summaries[i]); e.Mean != nil {
-				point.Mean = *e.Mean
-				point.Interval = (*[2]float64)(e.Interval)
-				panel.Points = append(panel.Points, point)
-			}
-		}
-		c.Panels = append(c.Panels, panel)
-	}
-	addPanel(chart.SweepPanel{Name: "collisions per run", NonNegative: true}, func(s *experiment.Summary) experiment.Estimate { return s.Collisions })
-	addPanel(chart.SweepPanel{Name: "distance per run (m)", NonNegative: true}, func(s *experiment.Summary) experiment.Estimate { return s.Distance })
-	if len(o.rules) > 0 {
-		addPanel(chart.SweepPanel{Name: "pass rate", Share: true}, passRate)
-	}
-	for _, m := range o.plan.Measures {
-		addPanel(chart.SweepPanel{Name: m.Name}, func(s *experiment.Summary) experiment.Estimate { return s.Measures[m.Name].Estimate })
-	}
-	for _, goal := range o.goals {
-		timeOf := func(s *experiment.Summary) experiment.Estimate { return s.Eventually[goal].Estimate }
-		neverOf := func(s *experiment.Summary) experiment.Estimate { return neverArrived(s.Eventually[goal]) }
-		addPanel(chart.SweepPanel{Name: "time (s) of runs that arrived: " + goal, NonNegative: true}, timeOf)
-		addPanel(chart.SweepPanel{Name: "share that never arrived: " + goal, Share: true}, neverOf)
-	}
-	return c
-}
-
-// neverArrived returns the share of the runs that never met a goal.
-func neverArrived(e experiment.ArrivalEstimate) experiment.Estimate {
-	return experiment.EstimateShare(e.Never, e.Runs+e.Never)
+	return plot.Save(name)
 }
