@@ -53,7 +53,8 @@ and exits with status 1 unless all pass. With a CONDITION, rules are not evaluat
 --measure and --per-robot also take the place of CONDITION, and print what run does:
 one row for each run, or for each run and robot. --per-world divides a run's row and
 verdicts by world. With --summary, the rows or verdicts of all trials become a pass rate
-and means, with confidence intervals.
+and means, with confidence intervals, which --plot draws. A run that ended in an error
+or a timeout is an error here too.
 
 Run callboard help conditions for the condition language.`,
 		Examples: []string{
@@ -101,9 +102,10 @@ Run callboard help conditions for the condition language.`,
 		Run: func(ctx context.Context, c *cli.Context) error {
 			args := c.Args().Slice()
 			hasRuleFlags := c.IsSet("never") || c.IsSet("eventually")
-			measures := c.IsSet("measure") || c.Bool("per-robot") || hasRuleFlags && c.Bool("summary")
-			onlySelects := c.IsSet("select") && !hasRuleFlags && !measures && lastIsFile(args)
+			hasMeasureFlags := c.IsSet("measure") || c.Bool("per-robot")
+			onlySelects := c.IsSet("select") && !hasRuleFlags && !hasMeasureFlags && lastIsFile(args)
 			judges := hasRuleFlags || len(cmdconfig.ConfigFiles(c)) > 0 && endsWithFile(args) && !onlySelects
+			measures := hasMeasureFlags || judges && c.Bool("summary")
 			if err := filesAndCondition(args); err != nil && !judges && !measures && !onlySelects {
 				return err
 			}
@@ -132,7 +134,8 @@ Run callboard help conditions for the condition language.`,
 				if err := q.askMeasures(c); err != nil {
 					return err
 				}
-				q.summary = false // the measures have their own
+				q.summary = false // the measures have their own summary and plot
+				q.plot = ""
 			}
 			if warmUp.Given && !c.IsSet("measure") {
 				return cmdresults.ErrWarmUpWithoutMeasure()
@@ -211,5 +214,8 @@ func (q *querier) ask(c *cli.Context, condition string, minInterval, hold *cmdut
 		q.asked = append(q.asked, sub)
 	}
 	q.names = cmdclient.SelectedNames(c)
+	if q.csv && !q.summary && !q.episodes {
+		return cmdclient.NotificationTable{Columns: q.names}.CheckColumns()
+	}
 	return nil
 }

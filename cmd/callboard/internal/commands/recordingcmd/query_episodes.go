@@ -21,6 +21,7 @@ type episodeRow struct {
 	Values   map[string]*query.Range `json:"values,omitempty"` // null without a finite value
 	File     string                  `json:"file,omitempty"`
 	Trial    int                     `json:"trial,omitempty"` // from 1, if there are several
+	runValues
 }
 
 // episodes collects the episodes of a run from several goroutines.
@@ -42,8 +43,12 @@ func (q *querier) addEpisodes(all []query.Episode) {
 	slices.SortStableFunc(all, func(a, b query.Episode) int {
 		return cmp.Or(cmp.Compare(a.Start, b.Start), cmp.Compare(a.Robot, b.Robot), cmp.Compare(a.Condition, b.Condition))
 	})
+	values := map[string]runValues{}    // by robot
+	for _, row := range q.summaryRows { // those of the current run are last
+		values[row.Robot] = row.runValues
+	}
 	for _, e := range all {
-		row := episodeRow{q.asked[e.Condition].ID, e.Robot, e.Start, e.End, e.Duration(), e.Blind, e.Ongoing, map[string]*query.Range{}, q.fileOf(e.Robot, e.Start), q.trialNumber()}
+		row := episodeRow{q.asked[e.Condition].ID, e.Robot, e.Start, e.End, e.Duration(), e.Blind, e.Ongoing, map[string]*query.Range{}, q.fileOf(e.Robot, e.Start), q.trialNumber(), values[e.Robot]}
 		for _, name := range q.names {
 			if row.Values[name] = nil; e.Values != nil {
 				if r, ok := e.Values[name]; ok {
@@ -88,7 +93,7 @@ func (q *querier) printEpisodes() (err error) {
 		if q.hasTrials {
 			cells = append(cells, row.Trial)
 		}
-		err = cmp.Or(err, out.add(row, cells...))
+		err = cmp.Or(err, out.add(row, row.runValues, cells...))
 	}
 	out.end()
 	return err

@@ -59,6 +59,7 @@ func (q *querier) printLimits(rules []experiment.RuleResult, hasGoal bool, part 
 	t := &cmdutil.Table{Headings: q.withFile(q.several, "FILE", "LIMIT", "ROBOT", "FROM", "TO", "DURATION", "STATE"), Right: cmdutil.Numbers(2, 3, 4)}
 	var totals []string
 	rows := 0
+	values := q.valuesOfPart(part)
 	for _, rule := range rules {
 		if rule.Limit == nil {
 			continue
@@ -79,7 +80,7 @@ func (q *querier) printLimits(rules []experiment.RuleResult, hasGoal bool, part 
 				if hasGoal {
 					cells = append(cells, "")
 				}
-				q.csvRow(q.withParameters(q.withTrial(q.withWorld(cells, part.world), q.trialCell()), part.parameters)...)
+				q.csvRuleRow(cells, part.world, values)
 				continue
 			}
 			if state == limiting.Held { // for people, only a hold or a latch holds a robot

@@ -7,12 +7,14 @@ import (
 	"maps"
 	"slices"
 
+	"callboard/bridge/recording"
 	"callboard/bridge/recording/search"
 	"callboard/bridge/robots/judge"
 	"callboard/cmd/callboard/internal/commands/cmdresults"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/experiments/experiment"
 	"callboard/internal/phrase"
+	"callboard/internal/problem"
 	"callboard/internal/safetext"
 	"callboard/internal/sorting"
 	"callboard/subscribe"
@@ -25,7 +27,9 @@ import (
 type queryMeasures struct {
 	asked     []judge.Measure
 	perRobot  bool
-	isSummary bool // --summary
+	isSummary bool   // --summary
+	plot      string // its file, or ""
+	study     study
 	rules     []judge.Rule
 	motions   reportedMotions // of the run that is being searched
 	rows      []measuredRow
@@ -36,7 +40,8 @@ type queryMeasures struct {
 type measuredRow struct {
 	recordedRun
 	experiment.RobotResult
-	rules []experiment.RuleResult
+	rules  []experiment.RuleResult
+	stored *recording.Trial // nil unless run made the recording
 }
 
 // recordedRun identifies a run in a row.
@@ -45,9 +50,11 @@ type recordedRun struct {
 	Trial      int            `json:"trial,omitempty"` // from 1, if there are several
 	World      string         `json:"world"`
 	Parameters map[string]any `json:"parameters"`
-	Seed       *uint64        `json:"seed"` // nil unless run made the recording
-	Outcome    judge.Outcome  `json:"outcome"`
-	Source     string         `json:"source"` // of distance and collisions
+	Seed       *uint64        `json:"seed"`                 // nil unless run made the recording
+	Outcome    judge.Outcome  `json:"outcome"`              // or experiment.Timeout
+	Message    string         `json:"message,omitempty"`    // why run could not judge the run
+	Experiment int            `json:"experiment,omitempty"` // from 1, if there are several
+	Source     string         `json:"source"`               // of distance and collisions
 
 	namesRobotsWorld bool // World is empty, or only names the file that several worlds were made from
 }
@@ -77,10 +84,18 @@ func (q *querier) askMeasures(c *cli.Context) error {
 	if cmdutil.Quick && q.summary {
 		return fmt.Errorf("--summary of measures is %w", cmdutil.ErrLeftOut)
 	}
+	if q.plot != "" {
+		if err := cmdresults.CheckPlotFile(q.plot); err != nil {
+			return err
+		}
+	}
 	asked, err := cmdresults.MeasureFlags(c)
-	q.measures = &queryMeasures{asked: asked, perRobot: c.Bool("per-robot"), isSummary: q.summary}
+	q.measures = &queryMeasures{asked: asked, perRobot: c.Bool("per-robot"), isSummary: q.summary, plot: q.plot}
 	return err
 }
+
+// hasFlags reports whether --measure or --per-robot is given. m may be nil.
+func (m *queryMeasures) hasFlags() bool { return m != nil && (len(m.asked) > 0 || m.perRobot) }
 
 // compiled returns the measures for the query. It reads only the robots that something is asked of,
 // so without a measure it gets one that no row shows.
@@ -94,12 +109,21 @@ func (m *queryMeasures) compiled(robots []string) []judge.Measure {
 // addMeasured adds the rows of the run that has been searched.
 func (q *querier) addMeasured(ctx context.Context, whole *search.Result, parts []judgedPart, states *ruleStates) error {
 	m := q.measures
-	identity, motions := q.identifyRun()
+	stored, err := recordedTrial(q.current)
+	if err != nil {
+		q.warn(fmt.Sprintf("the seed and parameters are unknown: %v", err))
+	}
+	identity, motions := q.identifyRun(stored)
 	before := len(m.rows)
 	hasOneWorld := onlyWorld(whole.Verdict.Robots) != ""
 	identity.namesRobotsWorld = (identity.World == "" || !hasOneWorld) && q.current.MovedRobot() == ""
 	for _, part := range parts {
-		identity.Outcome = q.outcomeOf(&part.Verdict)
+		if aborted := q.applyAbort(&part.Verdict); aborted != nil {
+			identity.Outcome = judge.Outcome(aborted.outcome)
+			identity.Message = aborted.reason
+		} else {
+			identity.Outcome = q.outcomeOf(&part.Verdict, stored != nil)
+		}
 		if err := q.addRows(ctx, part, identity, motions, states); err != nil {
 			return err
 		}
@@ -108,14 +132,22 @@ func (q *querier) addMeasured(ctx context.Context, whole *search.Result, parts [
 	if len(m.rows) == before {
 		return fmt.Errorf("there is no robot to measure; %s", q.there())
 	}
-	q.warnOfMeasures(&whole.Verdict)
+	for i := before; i < len(m.rows); i++ {
+		m.rows[i].stored = stored
+	}
+	if stored != nil {
+		m.study.add(q.current.Name(), stored, resultOutcome(identity.Outcome), experiment.NewMeasured(whole.Verdict.Measures[:len(m.asked)]))
+	}
+	if identity.Message == "" { // an aborted run may end before its measures have a value
+		q.warnOfMeasures(&whole.Verdict)
+	}
 	return nil
 }
 
 // addRows adds the row of a part of the run, or of each of its robots.
 func (q *querier) addRows(ctx context.Context, part judgedPart, identity recordedRun, motions map[string]reportedMotion, states *ruleStates) error {
 	m := q.measures
-	v := &part.Verdict
+	v := q.sinceStart(ctx, part.Verdict)
 	var measured []judge.RobotVerdict
 	worlds := map[string]string{} // by robot
 	total := experiment.RobotResult{Measured: experiment.NewMeasured(v.Measures[:len(m.asked)])}
@@ -152,20 +184,18 @@ func (q *querier) addRows(ctx context.Context, part judgedPart, identity recorde
 	if total.Distance != nil {
 		*total.Distance = experiment.Millimetres(*total.Distance)
 	}
-	rules, err := q.ruleResults(ctx, *v, states)
+	rules, err := q.ruleResults(v, states)
 	if m.perRobot {
 		experiment.SortRobots(robots)
-		isSimulated := q.isSimulated()
 		for _, robot := range robots {
 			world := worlds[robot.Robot]
-			start := q.warmUpStart(q.worlds.start(ctx, world), isSimulated)
 			identity.File = q.current.FirstFileOf(robot.Robot)
-			m.rows = append(m.rows, measuredRow{q.inWorld(identity, part, world), robot, robotArrivals(rules, v, robot, start)})
+			m.rows = append(m.rows, measuredRow{recordedRun: q.inWorld(identity, part, world), RobotResult: robot, rules: robotArrivals(rules, &v, robot)})
 		}
 		return err
 	}
 	identity.File = q.current.FirstFileOf(slices.Collect(maps.Keys(worlds))...)
-	m.rows = append(m.rows, measuredRow{q.inWorld(identity, part, onlyWorld(measured)), total, rules})
+	m.rows = append(m.rows, measuredRow{recordedRun: q.inWorld(identity, part, onlyWorld(measured)), RobotResult: total, rules: rules})
 	return err
 }
 
@@ -181,13 +211,13 @@ func (q *querier) inWorld(r recordedRun, part judgedPart, world string) recorded
 }
 
 // outcomeOf returns the outcome of a row.
-func (q *querier) outcomeOf(v *judge.Verdict) judge.Outcome {
+func (q *querier) outcomeOf(v *judge.Verdict, isSimulated bool) judge.Outcome {
 	if decisive := v.Decisive(); decisive != nil {
 		q.broken = true
 		return decisive.Outcome
 	}
 	isJudged := slices.ContainsFunc(v.Rules, func(r judge.Result) bool { return r.Rule.Expect != "" && r.Outcome != judge.Skip })
-	if (q.perFile || q.perWorld || q.hasTrials) && !isJudged { // pass would be taken for the trial's own outcome
+	if (q.apart || q.perWorld || isSimulated) && !isJudged { // pass would be taken for the trial's own outcome
 		return judge.Skip
 	}
 	return judge.Pass
@@ -195,12 +225,8 @@ func (q *querier) outcomeOf(v *judge.Verdict) judge.Outcome {
 
 // identifyRun returns what the rows of the current run share, and the motion of each robot that has
 // one. The simulator's counts apply only to the whole recording.
-func (q *querier) identifyRun() (recordedRun, map[string]reportedMotion) {
+func (q *querier) identifyRun(trial *recording.Trial) (recordedRun, map[string]reportedMotion) {
 	identity := recordedRun{Trial: q.trialNumber(), World: q.scenario.Name, Source: fromReadings}
-	trial, err := recordedTrial(q.current)
-	if err != nil {
-		q.warn(fmt.Sprintf("the seed and parameters are unknown: %v", err))
-	}
 	if trial != nil {
 		identity.World = trial.World
 		identity.Seed = &trial.Seed
@@ -261,90 +287,9 @@ func (q *querier) warn(text string) {
 	q.env.Say(q.env.Stderr, "callboard query: warning: %s", safetext.Line(text))
 }
 
-// printMeasured prints the rows of all runs, and then the outcomes of rules.
-func (q *querier) printMeasured() error {
-	m := q.measures
-	out := cmdresults.NewResultRows(q.env, q.json, q.csv)
-	printRows := q.printRows
-	if m.isSummary {
-		printRows = q.printStatistics
+// warnOnce is warn for a warning that many rows would repeat.
+func (q *querier) warnOnce(text string) {
+	if len(q.env.Fresh(problem.List{{Warning: true, Message: text}})) > 0 {
+		q.warn(text)
 	}
-	if err := printRows(out); err != nil {
-		return err
-	}
-	notes := q.env.Stderr
-	if out.IsTable() && len(m.verdicts) > 0 {
-		notes = q.env.Stdout
-		fmt.Fprintln(notes)
-	}
-	for _, line := range m.verdicts {
-		fmt.Fprintln(notes, line)
-	}
-	return nil
-}
-
-func (q *querier) printRows(out *cmdresults.ResultRows) error {
-	m := q.measures
-	parameters := m.parameterNames()
-	for _, row := range m.rows {
-		cells := row.identityCells(parameters, out.IsTable(), q.apart && q.several, q.perWorld)
-		if q.hasTrials && out.IsTable() {
-			cells = slices.Insert(cells, 0, cmdresults.Heading(trialColumn, row.Trial))
-		}
-		if m.perRobot {
-			cells = append(cells, row.Cells(m.asked, m.rules)...)
-		} else {
-			cells = append(cells, row.Cells(m.asked, nil)[1:]...) // without the robot
-			cells = append(cells, experiment.ArrivalCells(experiment.Goals(m.rules), row.rules)...)
-		}
-		if q.hasTrials && !out.IsTable() { // last, because scripts may count the columns
-			cells = append(cells, experiment.Cell{Name: trialColumn, Value: row.Trial})
-		}
-		if err := out.Add(row.record(m.perRobot), cells); err != nil {
-			return err
-		}
-	}
-	return out.End(nil)
-}
-
-// parameterNames returns the parameters of all rows, the team first.
-func (m *queryMeasures) parameterNames() []string {
-	all := map[string]any{}
-	for _, row := range m.rows {
-		maps.Copy(all, row.Parameters)
-	}
-	return sortParameters(all)
-}
-
-// identityCells returns the first columns. A table has only those that tell its rows apart.
-func (r *recordedRun) identityCells(parameters []string, isTable, apart, perWorld bool) (cells []experiment.Cell) {
-	if apart || !isTable {
-		cells = append(cells, experiment.Cell{Name: "file", Value: r.File})
-	}
-	if perWorld || !isTable {
-		cells = append(cells, experiment.Cell{Name: "world", Value: r.World})
-		cells = append(cells, parameterCells(parameters, r.Parameters)...)
-	}
-	if isTable {
-		return cells
-	}
-	return append(cells,
-		experiment.Cell{Name: "seed", Value: r.Seed},
-		experiment.Cell{Name: "outcome", Value: string(r.Outcome)},
-		experiment.Cell{Name: "source", Value: r.Source},
-	)
-}
-
-// record returns the row for JSON, with the keys that run prints.
-func (r *measuredRow) record(perRobot bool) any {
-	if perRobot {
-		return r
-	}
-	return struct {
-		recordedRun
-		Distance   *float64 `json:"distance"`
-		Collisions *int     `json:"collisions"`
-		experiment.Measured
-		Rules []experiment.RuleResult `json:"rules"`
-	}{r.recordedRun, r.Distance, r.Collisions, r.Measured, r.rules}
 }

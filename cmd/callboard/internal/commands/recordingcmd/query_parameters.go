@@ -16,39 +16,40 @@ type fileParameters struct {
 	ofWorlds recording.Parameters
 }
 
-// storedParameters has the parameters of each file of a query.
-type storedParameters map[*recording.File]fileParameters
-
-// readParameters reads the parameters of all files, since the first row needs the names of all columns.
-func (q *querier) readParameters() {
-	q.parameters = storedParameters{}
-	for _, source := range q.files {
-		if source.File.Format() == recording.Bag { // it has none, and finding its map is slow
-			continue
-		}
-		var stored fileParameters
-		if trial, _ := source.File.Trial(); trial != nil { // identifyRun reports the error
-			stored.ofRun = trial.Parameters
-		}
-		files, _ := source.File.World() // scenario.Resolve reports the error
-		var err error
-		if stored.ofWorlds, err = files.Parameters(); err != nil {
-			q.env.Say(q.env.Stderr, "callboard query: warning: %s: the parameters are unknown: %v", source.File.Name(), err)
-		}
-		q.parameters[source.File] = stored
-	}
+// storedParameters has the parameters of all files of a query.
+type storedParameters struct {
+	byFile   map[*recording.File]fileParameters // nil until they are read
+	names    []string                           // in the order of their columns
+	axes     sweepAxes
+	hasSeeds bool
 }
 
-// names returns the names of all parameters, in the order of their columns.
-func (s storedParameters) names() []string {
+// readParameters reads the parameters of all files once, since the first row needs the names of all columns.
+func (q *querier) readParameters() {
+	s := &q.parameters
+	if s.byFile != nil {
+		return
+	}
+	s.byFile = map[*recording.File]fileParameters{}
 	all := map[string]any{}
-	for _, stored := range s {
+	for _, source := range q.files {
+		var stored fileParameters
+		if trial, _ := source.File.Trial(); trial != nil { // addMeasured reports the error
+			stored.ofRun = trial.Parameters
+			s.hasSeeds = true
+			s.axes.add(trial.Sweep.Axes)
+		}
+		var err error
+		if stored.ofWorlds, err = source.File.Parameters(); err != nil {
+			q.env.Say(q.env.Stderr, "callboard query: warning: %s: the parameters are unknown: %v", source.File.Name(), err)
+		}
 		maps.Copy(all, stored.ofRun)
 		for world := range stored.ofWorlds {
 			maps.Copy(all, stored.of(world))
 		}
+		s.byFile[source.File] = stored
 	}
-	return sortParameters(all)
+	s.names = s.axes.sortNames(sortParameters(all))
 }
 
 // sortParameters returns the names of parameters, the team first.
@@ -72,10 +73,11 @@ func (p fileParameters) of(world string) map[string]any {
 // parametersOf returns the parameters of a world of the current run. It leaves out
 // those on which the run's files disagree.
 func (q *querier) parametersOf(world string) map[string]any {
+	q.readParameters()
 	values := map[string]any{}
 	disputed := map[string]bool{}
 	for _, source := range q.current.Sources {
-		stored := q.parameters[source.File.Whole()]
+		stored := q.parameters.byFile[source.File.Whole()]
 		if len(q.current.Sources) > 1 {
 			stored.ofRun = nil // as in recordedTrial
 		}
@@ -88,7 +90,7 @@ func (q *querier) parametersOf(world string) map[string]any {
 	}
 	for _, name := range sorting.Keys(disputed) {
 		delete(values, name)
-		q.warn(fmt.Sprintf("the files disagree on %s in world %s, so it is left out; add --per-file", name, world))
+		q.warnOnce(fmt.Sprintf("the files disagree on %s in world %s, so it is left out; add --per-file", name, world))
 	}
 	return values
 }
@@ -102,18 +104,48 @@ func parameterCells(names []string, values map[string]any) (cells []experiment.C
 	return cells
 }
 
-// withParameterNames appends the last headings of the CSV of rules.
-func (q *querier) withParameterNames(header []string) []string {
-	if !q.perWorld {
-		return header
-	}
-	return slices.Concat(header, q.parameters.names())
+// runValues are the parameters and the seed in a row of rules, of episodes or of a condition's summary.
+type runValues struct {
+	Parameters map[string]any `json:"parameters,omitempty"`
+	Seed       *uint64        `json:"seed,omitempty"`
 }
 
-// withParameters appends the last cells of a CSV row of rules.
-func (q *querier) withParameters(cells []string, values map[string]any) []string {
-	for _, cell := range parameterCells(q.withParameterNames(nil), values) {
-		cells = append(cells, cell.CSVText())
+// namesRuns reports whether such rows have runValues, since they can be from different runs.
+func (q *querier) namesRuns() bool { return q.several || q.hasTrials || q.perWorld }
+
+// valuesOf returns the runValues of a world of the current run.
+func (q *querier) valuesOf(world string) (values runValues) {
+	if !q.namesRuns() {
+		return values
+	}
+	values.Parameters = q.parametersOf(world)
+	if trial, _ := recordedTrial(q.current); trial != nil { // a cell is empty without it
+		values.Seed = &trial.Seed
+	}
+	return values
+}
+
+func (q *querier) valuesOfPart(part judgedPart) runValues {
+	return q.valuesOf(onlyWorld(part.Verdict.Robots))
+}
+
+// valueCells returns the last cells of a row. Their names are the same for all rows.
+func (q *querier) valueCells(values runValues) []experiment.Cell {
+	if !q.namesRuns() {
+		return nil
+	}
+	q.readParameters()
+	cells := parameterCells(q.parameters.names, values.Parameters)
+	if q.parameters.hasSeeds {
+		cells = append(cells, experiment.Cell{Name: "seed", Value: values.Seed})
 	}
 	return cells
+}
+
+// valueColumns returns the names of the valueCells.
+func (q *querier) valueColumns() (names []string) {
+	for _, cell := range q.valueCells(runValues{}) {
+		names = append(names, cell.Name)
+	}
+	return names
 }

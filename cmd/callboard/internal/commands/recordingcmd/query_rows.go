@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"callboard/cmd/callboard/internal/commands/cmdresults"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/internal/safetext"
 	"callboard/subscribe/protocol"
@@ -17,7 +18,8 @@ type rows struct {
 	table cmdutil.Table
 }
 
-// newRows takes the names of the columns, of which those in [from, to) hold numbers.
+// newRows takes the names of the columns, of which those in [from, to) hold numbers. The
+// columns of runValues follow them.
 func (q *querier) newRows(word string, columns []string, from, to int) *rows {
 	r := &rows{q: q, word: word, table: cmdutil.Table{Right: map[int]bool{}}}
 	var cells []string
@@ -28,6 +30,10 @@ func (q *querier) newRows(word string, columns []string, from, to int) *rows {
 		}
 		r.table.Headings, r.table.Right[i], cells = append(r.table.Headings, heading), from <= i && i < to, append(cells, safetext.Cell(name))
 	}
+	for _, name := range q.valueColumns() {
+		r.table.Headings = append(r.table.Headings, cmdresults.HeadingOf(name))
+		cells = append(cells, safetext.Cell(name))
+	}
 	if q.csv {
 		q.csvRow(cells...)
 	}
@@ -35,7 +41,7 @@ func (q *querier) newRows(word string, columns []string, from, to int) *rows {
 }
 
 // add takes a record and its cells: strings, counts, or pointers to numbers that may be nil.
-func (r *rows) add(record any, cells ...any) error {
+func (r *rows) add(record any, values runValues, cells ...any) error {
 	if r.q.json {
 		return r.q.jsonRow(record)
 	}
@@ -53,6 +59,13 @@ func (r *rows) add(record any, cells ...any) error {
 		default:
 			texts[i] = fmt.Sprint(cell)
 		}
+	}
+	for _, cell := range r.q.valueCells(values) {
+		text := cmdresults.TableText(cell)
+		if r.q.csv {
+			text = cell.CSVText()
+		}
+		texts = append(texts, text)
 	}
 	if r.q.csv {
 		r.q.csvRow(texts...)

@@ -23,9 +23,13 @@ import (
 // askRules makes the rules of the flags.
 func (q *querier) askRules(c *cli.Context, hold time.Duration) error {
 	for _, flag := range []string{"condition", "select", "trigger", "min-interval", "summary", "episodes", "plot"} {
-		if c.IsSet(flag) && (flag != "summary" || q.measures == nil) {
+		appliesToMeasures := flag == "summary" || flag == "plot"
+		if c.IsSet(flag) && !(appliesToMeasures && q.measures != nil) {
 			if q.measures != nil {
 				return cmdutil.Usagef("--%s cannot be combined with %s", flag, measureFlagsOf(c))
+			}
+			if flag == "plot" {
+				return cmdutil.Usagef("--plot needs a CONDITION, or --summary of rules")
 			}
 			if !c.IsSet("never") && !c.IsSet("eventually") {
 				return cmdutil.Usagef("CONDITION missing: --%s does not apply to the rules of --config", flag)
@@ -60,8 +64,9 @@ func (q *querier) askRules(c *cli.Context, hold time.Duration) error {
 // rules returns the rules that the current run is judged by.
 func (q *querier) rules() ([]judge.Rule, error) {
 	configured := len(q.scenario.Config.Rules)
+	onlyConfigured := q.flagRules == nil && !q.measures.hasFlags()
 	switch {
-	case configured == 0 && q.judges && q.flagRules == nil && q.measures == nil:
+	case configured == 0 && q.judges && onlyConfigured:
 		return nil, cmdutil.Usagef("CONDITION missing, and %s has no [[rule]]", q.inputs.ConfigFiles)
 	case configured == 0:
 	case !q.judges:
@@ -73,7 +78,7 @@ func (q *querier) rules() ([]judge.Rule, error) {
 			q.env.Say(q.env.Stderr, "callboard query: warning: the rules of %s were not evaluated; leave out %s to evaluate them", q.inputs.ConfigFiles, obstacle)
 		}
 		return nil, nil
-	case q.misfit != nil && q.flagRules == nil && q.measures == nil:
+	case q.misfit != nil && onlyConfigured:
 		return nil, q.misfit
 	case q.misfit != nil && q.number == 0:
 		q.env.Say(q.env.Stderr, "callboard query: warning: %v", q.misfit)
@@ -83,17 +88,17 @@ func (q *querier) rules() ([]judge.Rule, error) {
 
 // RuleRow is a rule that passed or was not tested, or one robot's failure.
 type RuleRow struct {
-	Rule       string         `json:"rule"`
-	Outcome    judge.Outcome  `json:"outcome"`
-	Robot      string         `json:"robot,omitempty"`
-	Time       *float64       `json:"time,omitempty"`
-	Message    string         `json:"message,omitempty"`    // of an error
-	File       string         `json:"file,omitempty"`       // if there are several
-	World      string         `json:"world,omitempty"`      // with --per-world
-	Parameters map[string]any `json:"parameters,omitempty"` // likewise
-	Trial      int            `json:"trial,omitempty"`      // from 1, if there are several
-	Name       string         `json:"name"`
-	Coverage   float64        `json:"coverage"`
+	Rule    string        `json:"rule"`
+	Outcome judge.Outcome `json:"outcome"`
+	Robot   string        `json:"robot,omitempty"`
+	Time    *float64      `json:"time,omitempty"`
+	Message string        `json:"message,omitempty"` // of an error
+	File    string        `json:"file,omitempty"`    // if there are several
+	World   string        `json:"world,omitempty"`   // with --per-world
+	runValues
+	Trial    int     `json:"trial,omitempty"` // from 1, if there are several
+	Name     string  `json:"name"`
+	Coverage float64 `json:"coverage"`
 	// Rules has all rules of a run, in the run's last row. A row of its own would not be one
 	// that programs written for earlier releases can read.
 	Rules []experiment.RuleResult `json:"rules,omitempty"`
@@ -113,9 +118,9 @@ func (row RuleRow) line(coverage judge.Coverage) string {
 	}
 	if row.World != "" {
 		line += ", world " + row.World
-	}
-	for _, cell := range parameterCells(sortParameters(row.Parameters), row.Parameters) {
-		line += ", " + cell.Name + "=" + cell.Text()
+		for _, cell := range parameterCells(sortParameters(row.Parameters), row.Parameters) {
+			line += ", " + cell.Name + "=" + cell.Text()
+		}
 	}
 	if row.Trial > 0 {
 		line += fmt.Sprintf(", trial %d", row.Trial)
@@ -126,12 +131,13 @@ func (row RuleRow) line(coverage judge.Coverage) string {
 // ruleRowsIn is ruleRows for a part of the run.
 func (q *querier) ruleRowsIn(part judgedPart, r *judge.Result) []RuleRow {
 	rows := q.ruleRows(r)
+	values := q.valuesOfPart(part)
 	for i := range rows {
 		if namesRun := rows[i].File != "" && rows[i].Robot == ""; namesRun && part.world != "" {
 			rows[i].File = q.current.FirstFileIn(part.world)
 		}
 		rows[i].World = part.world
-		rows[i].Parameters = part.parameters
+		rows[i].runValues = values
 	}
 	return rows
 }
@@ -162,6 +168,7 @@ func (q *querier) warnOfUnusedRules(result *search.Result) error {
 // printVerdicts prints the verdict of each part of a run.
 func (q *querier) printVerdicts(ctx context.Context, parts []judgedPart, states *ruleStates) error {
 	for _, part := range parts {
+		q.applyAbort(&part.Verdict)
 		if err := q.printVerdict(ctx, part, states); err != nil {
 			return err
 		}
@@ -177,11 +184,20 @@ func (q *querier) withWorld(cells []string, world string) []string {
 	return cells
 }
 
+// csvRuleRow prints a row of rules, with the last cells that name its run.
+func (q *querier) csvRuleRow(cells []string, world string, values runValues) {
+	cells = q.withTrial(q.withWorld(cells, world), q.trialCell())
+	for _, cell := range q.valueCells(values) {
+		cells = append(cells, cell.CSVText())
+	}
+	q.csvRow(cells...)
+}
+
 // printVerdict prints the outcome of each rule, and when each limit would have acted.
 func (q *querier) printVerdict(ctx context.Context, part judgedPart, states *ruleStates) error {
 	var more []string
 	v := part.Verdict
-	all, err := q.ruleResults(ctx, v, states)
+	all, err := q.ruleResults(q.sinceStart(ctx, v), states)
 	if err != nil {
 		return err
 	}
@@ -195,7 +211,7 @@ func (q *querier) printVerdict(ctx context.Context, part judgedPart, states *rul
 		if hasGoal {
 			header = append(header, "arrival")
 		}
-		q.csvRow(q.withParameterNames(q.withTrial(q.withWorld(header, "world"), trialColumn))...)
+		q.csvRow(slices.Concat(q.withTrial(q.withWorld(header, "world"), trialColumn), q.valueColumns())...)
 	}
 	q.broken = q.broken || v.Decisive() != nil
 	for i := range v.Rules {
@@ -213,7 +229,7 @@ func (q *querier) printVerdict(ctx context.Context, part judgedPart, states *rul
 				if hasGoal {
 					cells = append(cells, numberCell(all[i].Time))
 				}
-				q.csvRow(q.withParameters(q.withTrial(q.withWorld(cells, part.world), q.trialCell()), part.parameters)...)
+				q.csvRuleRow(cells, part.world, row.runValues)
 			default:
 				fmt.Fprintln(q.env.Stdout, safetext.Line(row.line(v.Rules[i].Coverage)))
 			}
@@ -226,9 +242,9 @@ func (q *querier) printVerdict(ctx context.Context, part judgedPart, states *rul
 	return err
 }
 
-// ruleResults returns the outcomes of the current run's rules. Each robot's time to a goal counts
-// from the start of its own world.
-func (q *querier) ruleResults(ctx context.Context, v judge.Verdict, states *ruleStates) ([]experiment.RuleResult, error) {
+// sinceStart returns a verdict in which each robot's time to a goal counts from the start of the
+// trial in its own world. ruleResults reports any error.
+func (q *querier) sinceStart(ctx context.Context, v judge.Verdict) judge.Verdict {
 	v.Robots = slices.Clone(v.Robots)
 	isSimulated := q.isSimulated()
 	for i, robot := range v.Robots {
@@ -239,5 +255,10 @@ func (q *querier) ruleResults(ctx context.Context, v judge.Verdict, states *rule
 		}
 		v.Robots[i].FirstHeld = elapsed
 	}
+	return v
+}
+
+// ruleResults returns the outcomes of the current run's rules, from the verdict of sinceStart.
+func (q *querier) ruleResults(v judge.Verdict, states *ruleStates) ([]experiment.RuleResult, error) {
 	return experiment.RuleResults(v, states.rules, states.limitsOf(v.Robots)), q.worlds.err
 }

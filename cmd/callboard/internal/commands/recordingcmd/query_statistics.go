@@ -1,6 +1,7 @@
 package recordingcmd
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -8,18 +9,26 @@ import (
 	"callboard/bridge/robots/judge"
 	"callboard/cmd/callboard/internal/commands/cmdresults"
 	"callboard/cmd/callboard/internal/experiments/experiment"
+	"callboard/internal/sorting"
 )
 
-// rowGroup is the rows of one world, robot and set of parameters, which --summary joins.
+// rowGroup is the rows that --summary joins.
 type rowGroup struct {
-	world, robot                   string
-	tally                          *experiment.Tally
-	lacksDistance, lacksCollisions bool // some row does
+	groupKey
+	combination experiment.Combination
+	rows        []*measuredRow
+}
+
+// groupKey is what the rows of a group have in common.
+type groupKey struct {
+	experiment               int
+	world, parameters, robot string
 }
 
 // groupSummary is a rowGroup in JSON.
 type groupSummary struct {
-	Robot string `json:"robot,omitempty"`
+	Robot      string `json:"robot,omitempty"`
+	Experiment int    `json:"experiment,omitempty"` // from 1, if there are several
 	experiment.Summary
 	// These hide the Summary's fields, and are nil if the group has no verdicts of its own.
 	Passed       *int                 `json:"passed"`
@@ -30,18 +39,16 @@ type groupSummary struct {
 func (q *querier) printStatistics(out *cmdresults.ResultRows) error {
 	m := q.measures
 	goals := experiment.Goals(m.rules)
-	groups := q.groupRows(goals)
+	groups := q.groupRows()
 	hasWorlds := slices.ContainsFunc(groups, func(g *rowGroup) bool { return g.world != groups[0].world })
-	// Without a rule, nothing has passed. A robot's row has the outcome of its whole trial.
-	showsPasses := !m.perRobot && slices.ContainsFunc(m.rules, func(r judge.Rule) bool { return r.Expect != "" })
 	for _, g := range groups {
-		s := g.summary()
+		s := q.summarise(g)
 		cells := s.Cells(m.asked, goals)
 		if out.IsTable() {
 			cells = cmdresults.SummaryTableCells(&s, m.asked, goals)
 		}
-		data := groupSummary{Robot: g.robot, Summary: s}
-		if showsPasses {
+		data := groupSummary{Robot: g.robot, Experiment: g.experiment, Summary: s}
+		if m.showsPasses() {
 			data.Passed = &s.Passed
 			data.PassInterval = s.PassInterval
 		} else {
@@ -53,6 +60,11 @@ func (q *querier) printStatistics(out *cmdresults.ResultRows) error {
 		if hasWorlds && out.IsTable() {
 			cells = slices.Insert(cells, 0, experiment.Cell{Name: "world", Value: g.world})
 		}
+		if m.study.hasSeveral() && out.IsTable() {
+			cells = slices.Insert(cells, 0, experimentHeading(g.experiment))
+		} else if m.study.hasSeveral() { // last, because scripts may count the columns
+			cells = append(cells, experimentCell(g.experiment))
+		}
 		if err := out.Add(data, cells); err != nil {
 			return err
 		}
@@ -60,63 +72,85 @@ func (q *querier) printStatistics(out *cmdresults.ResultRows) error {
 	if err := out.End(nil); err != nil || !out.IsTable() {
 		return err
 	}
-	_, err := fmt.Fprintln(q.env.Stdout, "\nBrackets hold 95 % confidence intervals.")
-	return err
+	cmdresults.PrintSummaryLegend(q.env, goals, q.warmUp)
+	return nil
+}
+
+// showsPasses reports whether a summary has a pass rate. Without a rule, nothing has passed. A robot's
+// row has the outcome of its whole trial.
+func (m *queryMeasures) showsPasses() bool {
+	return !m.perRobot && slices.ContainsFunc(m.rules, func(r judge.Rule) bool { return r.Expect != "" })
 }
 
 func isPassColumn(c experiment.Cell) bool {
 	return slices.Contains([]string{"passed", "pass rate", "pass_interval.low", "pass_interval.high"}, strings.ToLower(c.Name))
 }
 
-// groupRows returns the groups in the order of their first rows. With --per-world, the worlds are the runs.
-func (q *querier) groupRows(goals []string) (groups []*rowGroup) {
+// groupRows returns the groups in the order of run's table, or else of their first rows. With
+// --per-world, the worlds are the runs.
+func (q *querier) groupRows() (groups []*rowGroup) {
 	m := q.measures
-	parameters := m.parameterNames()
-	for _, row := range m.rows {
-		result := row.asResult(parameters)
-		if q.perWorld {
-			result.World = ""
+	parameters := q.parameterNames()
+	byKey := map[groupKey]*rowGroup{}
+	var worlds []string
+	for i := range m.rows {
+		row := &m.rows[i]
+		combination := combinationOf(parameters, row.Parameters)
+		key := groupKey{experiment: row.Experiment, parameters: fmt.Sprintf("%q", []experiment.Parameter(combination)), robot: row.Robot}
+		if !q.perWorld {
+			key.world = row.World
 		}
-		i := slices.IndexFunc(groups, func(g *rowGroup) bool {
-			return g.world == result.World && g.robot == row.Robot && g.tally.Covers(result)
-		})
-		if i < 0 {
-			i = len(groups)
-			tally := experiment.NewTally(result, m.asked, goals, judge.RequiredCoverage(judge.Eventually, q.minCoverage))
-			groups = append(groups, &rowGroup{world: result.World, robot: row.Robot, tally: tally})
+		if byKey[key] == nil {
+			byKey[key] = &rowGroup{groupKey: key, combination: combination}
+			groups = append(groups, byKey[key])
+			worlds = append(worlds, key.world)
 		}
-		g := groups[i]
-		g.tally.Add(result)
-		g.lacksDistance = g.lacksDistance || result.Judged() && row.Distance == nil
-		g.lacksCollisions = g.lacksCollisions || result.Judged() && row.Collisions == nil
+		byKey[key].rows = append(byKey[key].rows, row)
 	}
+	sorting.SortStableFunc(groups, func(a, b *rowGroup) int {
+		return cmp.Or(
+			cmp.Compare(a.experiment, b.experiment),
+			cmp.Compare(slices.Index(worlds, a.world), slices.Index(worlds, b.world)),
+			q.parameters.axes.compare(a.combination, b.combination),
+		)
+	})
 	return groups
 }
 
-func (g *rowGroup) summary() experiment.Summary {
-	s := g.tally.Summary()
-	if g.lacksDistance {
+// summarise returns the statistics of a group. It adds the rows by seed, so that sums round as in run.
+func (q *querier) summarise(g *rowGroup) experiment.Summary {
+	m := q.measures
+	identity := &experiment.Result{World: g.world, Parameters: g.rows[0].Parameters, Combination: g.combination}
+	tally := experiment.NewTally(identity, m.asked, experiment.Goals(m.rules), judge.RequiredCoverage(judge.Eventually, q.minCoverage))
+	seedOf := func(r *measuredRow) uint64 { return *cmp.Or(r.Seed, new(uint64)) }
+	var lacksDistance, lacksCollisions bool
+	for _, row := range sorting.SortedStableFunc(slices.Values(g.rows), func(a, b *measuredRow) int { return cmp.Compare(seedOf(a), seedOf(b)) }) {
+		result := row.asResult()
+		tally.Add(result)
+		lacksDistance = lacksDistance || result.Judged() && row.Distance == nil
+		lacksCollisions = lacksCollisions || result.Judged() && row.Collisions == nil
+	}
+	s := tally.Summary()
+	if lacksDistance {
 		s.Distance = experiment.Estimate{}
 	}
-	if g.lacksCollisions {
+	if lacksCollisions {
 		s.Collisions = experiment.Estimate{}
 	}
 	return s
 }
 
-// asResult returns the row as the result of a run. As there, it passes if it has no rule.
-func (r *measuredRow) asResult(parameters []string) *experiment.Result {
-	result := &experiment.Result{World: r.World, Parameters: r.Parameters, Measured: r.Measured, Rules: r.rules, Outcome: experiment.Error}
-	switch r.Outcome {
-	case judge.Pass, judge.Skip:
-		result.Outcome = experiment.Pass
-	case judge.Fail:
-		result.Outcome = experiment.Fail
+// resultOutcome returns the outcome that run would count. There, a run passes if it has no rule.
+func resultOutcome(outcome judge.Outcome) experiment.Outcome {
+	if outcome == judge.Skip {
+		return experiment.Pass
 	}
-	for _, name := range parameters {
-		value := experiment.Cell{Value: r.Parameters[name]}.Text()
-		result.Combination = append(result.Combination, experiment.Parameter{Name: name, Value: value})
-	}
+	return experiment.Outcome(outcome)
+}
+
+// asResult returns the part of a run's result that a tally counts.
+func (r *measuredRow) asResult() *experiment.Result {
+	result := &experiment.Result{Measured: r.Measured, Rules: r.rules, Outcome: resultOutcome(r.Outcome)}
 	if r.Distance != nil {
 		result.Distance = *r.Distance
 	}
@@ -127,8 +161,7 @@ func (r *measuredRow) asResult(parameters []string) *experiment.Result {
 }
 
 // robotArrivals returns the results of a run's rules with one robot's own times to its goals.
-// start is the time, in s, from which those count.
-func robotArrivals(rules []experiment.RuleResult, v *judge.Verdict, robot experiment.RobotResult, start float64) []experiment.RuleResult {
+func robotArrivals(rules []experiment.RuleResult, v *judge.Verdict, robot experiment.RobotResult) []experiment.RuleResult {
 	rules = slices.Clone(rules)
 	for i := range rules {
 		rule := &rules[i]
@@ -137,8 +170,8 @@ func robotArrivals(rules []experiment.RuleResult, v *judge.Verdict, robot experi
 		if rule.Outcome == judge.Fail && !hasFailed {
 			rule.Outcome = judge.Pass
 		}
-		if at := robot.Eventually[rule.Name]; at != nil && rule.Outcome != judge.Error {
-			rule.Time = new(*at - start)
+		if rule.Outcome != judge.Error {
+			rule.Time = robot.Eventually[rule.Name]
 		}
 	}
 	return rules

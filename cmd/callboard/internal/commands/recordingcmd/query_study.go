@@ -1,0 +1,158 @@
+package recordingcmd
+
+import (
+	"fmt"
+	"slices"
+
+	"callboard/bridge/recording"
+	"callboard/cmd/callboard/internal/commands/cmdresults"
+	"callboard/cmd/callboard/internal/experiments/experiment"
+	"callboard/internal/phrase"
+	"callboard/internal/sorting"
+)
+
+const experimentColumn = "experiment"
+
+// study sorts the recordings of run into experiments. An experiment has one set of settings, and
+// one checksum for each world and combination. Another checksum there means that its files differed.
+type study struct {
+	experiments []*recordedExperiment
+	numbers     map[string]int // by checksum, from 1
+}
+
+// recordedExperiment is the runs of one experiment.
+type recordedExperiment struct {
+	sweep  recording.Sweep
+	runs   []recordedResult
+	filled map[string]bool // the worlds and combinations that have a checksum
+}
+
+type recordedResult struct {
+	experiment.Result
+	file string
+}
+
+// add takes the recording of a run, and what the query has found in it.
+func (s *study) add(file string, trial *recording.Trial, outcome experiment.Outcome, measured experiment.Measured) {
+	names := sweepAxes(trial.Sweep.Axes).sortNames(sortParameters(trial.Parameters))
+	result := experiment.Result{
+		World: trial.World, Combination: combinationOf(names, trial.Parameters), Seed: trial.Seed,
+		Digest: trial.Digest, Outcome: outcome, Measured: measured,
+	}
+	if s.numbers == nil {
+		s.numbers = map[string]int{}
+	}
+	if s.numbers[trial.Experiment] == 0 {
+		s.numbers[trial.Experiment] = s.place(trial.Sweep, fmt.Sprintf("%q %q", result.World, result.Combination))
+	}
+	e := s.experiments[s.numbers[trial.Experiment]-1]
+	e.runs = append(e.runs, recordedResult{result, file})
+}
+
+// place returns the number of the experiment that takes a new checksum of a world and combination.
+func (s *study) place(sweep recording.Sweep, slot string) int {
+	i := slices.IndexFunc(s.experiments, func(e *recordedExperiment) bool { return e.sweep.Settings == sweep.Settings && !e.filled[slot] })
+	if i < 0 {
+		i = len(s.experiments)
+		s.experiments = append(s.experiments, &recordedExperiment{sweep: sweep, filled: map[string]bool{}})
+	}
+	s.experiments[i].filled[slot] = true
+	return i + 1
+}
+
+func (s *study) hasSeveral() bool { return len(s.experiments) > 1 }
+
+// duration returns the length in s that all runs were to have, or 0.
+func (s *study) duration() float64 {
+	if len(s.experiments) == 0 {
+		return 0
+	}
+	first := s.experiments[0].sweep.Duration
+	if slices.ContainsFunc(s.experiments, func(e *recordedExperiment) bool { return e.sweep.Duration != first }) {
+		return 0
+	}
+	return first
+}
+
+// notes returns what each of several experiments is, and the warnings about their results.
+func (s *study) notes() (all []string) {
+	for i, e := range s.experiments {
+		prefix := ""
+		if s.hasSeveral() {
+			prefix = fmt.Sprintf("experiment %d: ", i+1)
+			all = append(all, prefix+e.description())
+		}
+		for _, warning := range e.warnings() {
+			all = append(all, "warning: "+prefix+warning)
+		}
+	}
+	return all
+}
+
+func (e *recordedExperiment) description() string {
+	text := fmt.Sprintf("%s, such as %s", phrase.Plural(len(e.runs), "run"), e.runs[0].file)
+	if e.sweep.Settings != "" {
+		text += ": " + e.sweep.Settings
+	}
+	return text
+}
+
+// warnings returns those of run for each world, and one about a seed that was run twice.
+func (e *recordedExperiment) warnings() (all []string) {
+	runs := sorting.SortedStableFunc(slices.Values(e.runs), func(a, b recordedResult) int {
+		return sweepAxes(e.sweep.Axes).compare(a.Combination, b.Combination)
+	})
+	worlds := map[string]*experiment.Influence{}
+	for i := range runs {
+		run := &runs[i].Result
+		if worlds[run.World] == nil {
+			worlds[run.World] = &experiment.Influence{}
+		}
+		worlds[run.World].Add(run)
+	}
+	for _, world := range sorting.Keys(worlds) {
+		for _, warning := range worlds[world].Warnings(e.sweep) {
+			if len(worlds) > 1 {
+				warning = world + ": " + warning
+			}
+			all = append(all, warning)
+		}
+	}
+	return append(all, e.repeatedSeed()...)
+}
+
+// repeatedSeed warns of the first seed that has two files. Nothing in them shows whether the
+// controller's code was edited in between.
+func (e *recordedExperiment) repeatedSeed() []string {
+	files := map[string]string{}
+	for _, run := range e.runs {
+		name := run.World + " " + run.Name()
+		if earlier, isRepeated := files[name]; isRepeated {
+			return []string{fmt.Sprintf("%s and %s have the same settings and seed, so they count as two runs of one experiment; "+
+				"if the controller was edited in between, query them separately", earlier, run.file)}
+		}
+		files[name] = run.file
+	}
+	return nil
+}
+
+// numberExperiments gives each row of a run its experiment, if there are several.
+func (m *queryMeasures) numberExperiments() {
+	for i := range m.rows {
+		if row := &m.rows[i]; row.stored != nil && m.study.hasSeveral() {
+			row.Experiment = m.study.numbers[row.stored.Experiment]
+		}
+	}
+}
+
+// experimentCell is empty for a recording that is not from run.
+func experimentCell(number int) experiment.Cell {
+	if number == 0 {
+		return experiment.Cell{Name: experimentColumn}
+	}
+	return experiment.Cell{Name: experimentColumn, Value: number}
+}
+
+func experimentHeading(number int) experiment.Cell {
+	return cmdresults.Heading(experimentColumn, experimentCell(number).Value)
+}
