@@ -31,7 +31,7 @@ type Layout struct {
 	primary    string  // tag of the scans that supply the robot's pose
 	odometry   bool    // the log has ODOM lines
 	loggerTime bool    // only logger_timestamp advances
-	start      float64 // s, of the first scan
+	start      float64 // s, of the first scan, or else of the first ODOM line
 }
 
 // laser summarizes the first scans with one tag.
@@ -48,6 +48,7 @@ type laser struct {
 func ReadLayout(r io.Reader) *Layout {
 	in := newLines(io.LimitReader(r, headSize), "")
 	l := &Layout{params: in.params, lasers: map[string]*laser{}}
+	var odometryClock clock
 	for {
 		m, err := in.next()
 		if errors.As(err, new(*problem.Problem)) {
@@ -57,6 +58,7 @@ func ReadLayout(r io.Reader) *Layout {
 		}
 		if m.Scan == nil {
 			l.odometry = true
+			odometryClock.add(m.sent)
 			continue
 		}
 		if l.lasers[m.Tag] == nil {
@@ -65,6 +67,7 @@ func ReadLayout(r io.Reader) *Layout {
 		l.lasers[m.Tag].add(m)
 	}
 	l.Lasers = slices.DeleteFunc(slices.Clone(laserTags), func(tag string) bool { return l.lasers[tag] == nil })
+	l.start = odometryClock.first
 	if len(l.Lasers) > 0 {
 		s := l.lasers[l.Lasers[0]]
 		if s.first.Scan.posed {

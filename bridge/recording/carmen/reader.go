@@ -119,9 +119,10 @@ func (r *Reader) timeScan(m *Message) {
 	}
 }
 
-// stepTo sets the time by a scan. If the scans have left the odometry's clock, odometry follows them.
+// stepTo sets the time by the log's clock. If that has started again, odometry follows it.
 func (r *Reader) stepTo(t float64) {
-	if r.scans > 0 && r.isFarBack(t) {
+	hasClock := r.scans > 0 || len(r.layout.Lasers) == 0
+	if hasClock && r.isFarBack(t) {
 		r.moved = min(r.moved, t)
 	}
 	r.time = t
@@ -132,17 +133,19 @@ func (r *Reader) isFarBack(t float64) bool {
 	return t < r.time-maxDisorder && (t <= r.time/2 || t <= r.layout.start+maxDisorder)
 }
 
-// scansStepBackTo reports whether the next scan confirms that the clock has run back to t.
-func (r *Reader) scansStepBackTo(t float64) bool {
+// stepsBackTo reports whether the clock has run back to t, the time of the ODOM line at queue[0].
+// The next scan must confirm that, or in a log without scans the next line.
+func (r *Reader) stepsBackTo(t float64) bool {
 	if !r.isFarBack(t) {
 		return false
 	}
-	i := slices.IndexFunc(r.queue, func(e entry) bool { return e.err == nil && e.Scan != nil })
+	later := r.queue[1:]
+	i := slices.IndexFunc(later, func(e entry) bool { return e.err == nil && (e.Scan != nil || len(r.layout.Lasers) == 0) })
 	if i < 0 {
 		return false
 	}
-	scanned := r.layout.timestamp(r.queue[i].Message)
-	return r.isFarBack(scanned) && math.Abs(scanned-t) <= maxDisorder
+	next := r.layout.timestamp(later[i].Message)
+	return r.isFarBack(next) && math.Abs(next-t) <= maxDisorder
 }
 
 // resumes reports whether a scan soon after queue[0] continues from the previous time.
@@ -161,7 +164,7 @@ func (r *Reader) timeOdometry(m *Message) {
 	t := r.layout.timestamp(m)
 	switch {
 	case r.layout.Untimed, wrapped(t):
-	case r.scansStepBackTo(t):
+	case r.stepsBackTo(t):
 		r.stepTo(t)
 	case len(r.layout.Lasers) > 0 && (math.Abs(t-r.time) > maxLead || r.scans > 0 && (t < r.time-maxLag || t == 0 && r.time > 0)):
 	default:
