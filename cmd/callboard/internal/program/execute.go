@@ -17,13 +17,19 @@ import (
 // stopTime is how long a command may take to stop once it is asked to.
 const stopTime = 5 * time.Second
 
+// repeatTime is how soon after a signal another one only repeats it. timeout(1), for example,
+// signals its command and then its whole process group.
+const repeatTime = 250 * time.Millisecond
+
 // Execute runs the binary until its command ends, and returns the exit status.
 // page is the web UI. It is passed in so that tests need not link its bundler.
 func Execute(page fs.FS) int {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
+	received := make(chan os.Signal, 2)
+	signal.Notify(received, os.Interrupt, syscall.SIGTERM)
 	signals := make(chan os.Signal, 2)
-	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
+	go dropRepeats(received, signals)
 	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) // cmdutil.ErrUnread tells of it
 	hangup := make(chan os.Signal, 1)                       // apart from signals, where a second one forces the end
 	if !signal.Ignored(syscall.SIGHUP) {                    // nohup
@@ -43,6 +49,17 @@ func Execute(page fs.FS) int {
 		os.Exit(cmdutil.ExitFailed)
 	}()
 	return Run(ctx, env, os.Args[1:])
+}
+
+// dropRepeats passes on the signals that do not repeat an earlier one, until received is closed.
+func dropRepeats(received <-chan os.Signal, distinct chan<- os.Signal) {
+	var passedAt time.Time
+	for s := range received {
+		if time.Since(passedAt) >= repeatTime {
+			distinct <- s
+			passedAt = time.Now()
+		}
+	}
 }
 
 // stopped returns when a command that was asked to stop has had its time: that
