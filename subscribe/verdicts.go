@@ -114,6 +114,7 @@ func (s *Session) endState(e *entry, st *state) {
 	}
 	st.verdicts = nil
 	st.holds = false
+	st.lasted = false
 	st.risen = false
 	st.pending = false
 	st.was = false
