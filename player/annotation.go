@@ -36,6 +36,11 @@ type Annotation struct {
 	Trial uint32
 	// Resetting says that a reset is placing the world's models. The readings belong to no trial.
 	Resetting bool
+	// ReportsResets says, of a position2d, that a reset changes Trial. A jump without that is no reset.
+	ReportsResets bool
+	// HasSimulatorTrial says that Trial and Resetting come from callboard sim, and not from a broker.
+	// It is neither passed on nor stored.
+	HasSimulatorTrial bool
 
 	// The remaining fields apply to position devices.
 	Base       bool       // the device is its robot's base, even if another has a lower index

@@ -21,8 +21,9 @@ type annotationJSON struct {
 	Ordinal    uint32    `json:"ordinal,omitempty"`
 	Lag        *float64  `json:"lag,omitempty"`
 
-	Trial     uint32 `json:"trial,omitempty"`
-	Resetting bool   `json:"resetting,omitempty"`
+	Trial         uint32 `json:"trial,omitempty"`
+	Resetting     bool   `json:"resetting,omitempty"`
+	ReportsResets bool   `json:"reports_resets,omitempty"`
 
 	InvalidFree bool `json:"invalid_free,omitempty"`
 	Distinct    bool `json:"distinct,omitempty"`
@@ -44,6 +45,7 @@ func (a Annotation) MarshalJSON() ([]byte, error) {
 	j.InvalidFree = a.InvalidFree
 	j.Trial = a.Trial
 	j.Resetting = a.Resetting
+	j.ReportsResets = a.ReportsResets
 	j.Distinct = a.Distinct
 	j.Carried = a.Carried
 	j.Disconnected = a.Disconnected
@@ -96,6 +98,7 @@ func (a *Annotation) UnmarshalJSON(text []byte) error {
 	a.InvalidFree = j.InvalidFree
 	a.Trial = j.Trial
 	a.Resetting = j.Resetting
+	a.ReportsResets = j.ReportsResets
 	a.Distinct = j.Distinct
 	a.Carried = j.Carried
 	a.Disconnected = j.Disconnected

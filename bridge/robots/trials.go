@@ -10,8 +10,12 @@ import (
 	"callboard/bridge/drive/sender"
 	"callboard/bridge/robots/annotate"
 	"callboard/internal/longlock"
+	"callboard/player"
 	"callboard/subscribe/protocol"
 )
+
+// simulatorTime is how long a reset waits for a simulator that it only notifies.
+const simulatorTime = reset.Grace / 8
 
 // trials holds the trial of each world that has been reset, and the resets in flight. The zero value has none.
 type trials struct {
@@ -61,6 +65,7 @@ func (r *Robots) Reset(ctx context.Context, step reset.Step, stop func(ctx conte
 	switch step.Phase {
 	case reset.Suspend:
 		c.next = step.Trial
+		r.trials.notifySimulators(c, step.TimeLeft()+reset.Grace)
 		r.trials.set(c, annotate.Trial{Number: r.trials.stateOf(c.world).Number, IsResetting: true, Next: c.next})
 	case reset.Place:
 		report.Stamp, report.Warnings = c.group.Place(ctx, step.Models)
@@ -146,6 +151,28 @@ func (t *trials) set(c *claim, trial annotate.Trial) {
 	}
 }
 
+// notifySimulators reports to each callboard sim of a claim's world for how long the reset may last, so that
+// its other clients get the same trials. A simulator that misses this begins a trial at each placement.
+func (t *trials) notifySimulators(c *claim, lifetime time.Duration) {
+	ctx, cancel := context.WithTimeout(context.Background(), simulatorTime)
+	defer cancel()
+	t.mu.Lock()
+	sessions := c.sessions
+	t.mu.Unlock()
+	var notifying sync.WaitGroup
+	for _, s := range sessions {
+		if i := slices.IndexFunc(s.robots, (*robot).reportsResets); i >= 0 {
+			simulation := reset.Simulation(s.robots[i].pilot.RequestSimulation)
+			notifying.Go(func() { _ = simulation.SetResetting(ctx, lifetime) })
+		}
+	}
+	notifying.Wait()
+}
+
+func (r *robot) reportsResets() bool {
+	return slices.ContainsFunc(piloted{r}.Devices(), func(d *player.Device) bool { return d.Annotation.ReportsResets })
+}
+
 func (t *trials) latestStamp(c *claim) (latest float64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -206,6 +233,7 @@ func (t *trials) begin(c *claim, after float64) {
 		return
 	}
 	c.hasBegun = true
+	t.notifySimulators(c, 0)
 	t.set(c, annotate.Trial{Number: c.next, After: max(after, t.latestStamp(c))})
 }
 

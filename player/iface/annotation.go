@@ -34,8 +34,12 @@ const (
 	annotationTopic    = 1 << 17
 	annotationForeign  = 1 << 18 // Topic.Foreign
 	annotationTrial    = 1 << 24
-	extensionStart     = annotationSize + 4 + 8
-	extensionSize      = 6*8 + 4 + 4 // without the bytes of the string
+
+	annotationReportsResets  = 1 << 25
+	annotationSimulatorTrial = 1 << 26
+
+	extensionStart = annotationSize + 4 + 8
+	extensionSize  = 6*8 + 4 + 4 // without the bytes of the string
 )
 
 // annotationFields returns the flags, lowest bit first, and the numbers in wire order.
@@ -77,6 +81,12 @@ func AppendAnnotation(dst []byte, h player.Header, a player.Annotation) []byte {
 	}
 	if a.Topic != nil && a.Topic.Foreign {
 		bits |= annotationForeign
+	}
+	if a.ReportsResets {
+		bits |= annotationReportsResets
+	}
+	if a.HasSimulatorTrial {
+		bits |= annotationSimulatorTrial
 	}
 	flags, numbers := annotationFields(&a)
 	for i, set := range flags {
@@ -123,6 +133,8 @@ func ParseAnnotation(body []byte) (player.Annotation, error) {
 		return a, fmt.Errorf("annotation has pose source %d, expected 0 to %d", source, player.SourceOrigin)
 	}
 	a.Source = player.PoseSource(source)
+	a.ReportsResets = bits&annotationReportsResets != 0
+	a.HasSimulatorTrial = bits&annotationSimulatorTrial != 0
 	flags, numbers := annotationFields(&a)
 	for i, set := range flags {
 		*set = bits&(1<<i) != 0

@@ -13,6 +13,10 @@ const (
 	PropertyStartWorld = "start_world"
 )
 
+// PropertyResetting joins the placements of one reset of callboard sim. Its value is a little-endian uint32: the
+// milliseconds for which the reset may last, or 0 to end it. The next trial begins with the step after that.
+const PropertyResetting = "resetting"
+
 // ModelStart is the state of a position model in its world file.
 type ModelStart struct {
 	Pose     Pose2D // in its parent's frame

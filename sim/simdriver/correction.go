@@ -4,7 +4,6 @@ import (
 	"math"
 
 	"callboard/player"
-	"callboard/player/server"
 	"callboard/sim"
 )
 
@@ -17,7 +16,7 @@ func transform(p sim.Pose) player.Transform { return player.Transform{X: p.X, Y:
 // announce sets the device's first annotation. The correction of odometry is
 // pending until the goroutine that owns the world has calculated it.
 func (e *positionEndpoint) announce() {
-	server.Annotate(e.pub, e.addr, player.Annotation{Source: player.SourceSimulation, Pending: e.model.Spec().Position.Odometry, Ordinal: e.simulation.ordinals[e.model]})
+	e.annotate(player.Annotation{Source: player.SourceSimulation, Pending: e.model.Spec().Position.Odometry, Ordinal: e.simulation.ordinals[e.model]})
 	e.simulation.mail.attach(e.correct)
 }
 
@@ -37,5 +36,5 @@ func (e *positionEndpoint) correct() {
 	if !e.correction.Finite() { // a client has set the odometry to a huge value
 		a.Pending, a.Correction = true, player.Transform{}
 	}
-	server.Annotate(e.pub, e.addr, a)
+	e.annotate(a)
 }

@@ -74,7 +74,7 @@ func (d Device) localizes() bool { return d.Driver == "amcl" || d.Driver == "fak
 type truthEndpoint struct{ positionEndpoint }
 
 func (e *truthEndpoint) announce() {
-	server.Annotate(e.pub, e.addr, player.Annotation{Source: player.SourceSimulation})
+	e.annotate(player.Annotation{Source: player.SourceSimulation})
 }
 
 func (e *truthEndpoint) publish(now float64) {

@@ -236,6 +236,7 @@ func (d *devices) Attach(pub server.Publisher) {
 		d.simulation.mail.attach(func() {
 			i := b.model.Index()
 			d.simulation.served[i] = append(d.simulation.served[i], b)
+			b.setMark(d.simulation.resets.mark)
 		})
 	}
 }

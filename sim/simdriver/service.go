@@ -20,6 +20,9 @@ type binding struct {
 	subscribed bool  // the model, for this device; belongs to Run
 	note       *note // the last one in the mail, behind which there is no command; belongs to the mailbox
 
+	annotation player.Annotation // without what concerns resets
+	mark       trialMark
+
 	filter Filter           // nil: none
 	update []player.Reading // messages that wait for filter
 }

@@ -62,6 +62,8 @@ type Simulation struct {
 
 	ordinals map[*sim.Model]uint32 // of position models; see player.Annotation
 
+	reportsResets bool // false for a Stepper, whose run is one trial
+
 	// Set by Stepper.Filter.
 	filters       map[source]func() Filter
 	filteredScans map[*sim.Model][]filteredScan // by sensor
@@ -75,6 +77,7 @@ type Simulation struct {
 	paused    bool
 	errands   []errand // steps that are owed while paused
 	timed     map[*sim.Model]*timedVelocity
+	resets    resets
 
 	mu        sync.Mutex
 	running   bool
@@ -110,6 +113,7 @@ func New(cfg Config) (*Simulation, error) {
 	if s.log == nil {
 		s.log = slog.New(slog.DiscardHandler)
 	}
+	s.reportsResets = true
 	s.mail.wake = make(chan struct{}, 1)
 	s.clock.Store(s.world.Microseconds())
 	for _, m := range s.world.Robots() {
@@ -216,6 +220,7 @@ func (s *Simulation) Run(ctx context.Context) error {
 
 // step makes one step and publishes what it brought.
 func (s *Simulation) step() {
+	s.markTrial()
 	for _, g := range s.guides {
 		g.drive()
 	}

@@ -21,6 +21,7 @@ func (s *Simulation) startProperty(prop string, get bool, req *iface.SimulationP
 		s.resetWorld()
 		return nil, true
 	case prop == iface.PropertyStartObjects && !get:
+		s.resets.isTrialDue = true
 		s.world.ResetObjects()
 		return nil, true
 	}
@@ -34,6 +35,7 @@ func (s *Simulation) startProperty(prop string, get bool, req *iface.SimulationP
 		req.Name = iface.CString(robot.Name())
 		return req, true
 	}
+	s.resets.isTrialDue = true
 	s.world.ResetRobot(robot)
 	s.commanded(robot)
 	for _, g := range s.guides {
@@ -56,6 +58,7 @@ func (s *Simulation) robotOf(req *iface.SimulationPropertyReq) *sim.Model {
 }
 
 func (s *Simulation) resetWorld() {
+	s.resets.isTrialDue = true
 	s.world.Reset()
 	for _, g := range s.guides {
 		g.forget()

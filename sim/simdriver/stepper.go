@@ -37,6 +37,7 @@ func NewStepper(cfg Config, world string, plan *Plan) (*Stepper, error) {
 	if err != nil {
 		return nil, err
 	}
+	simulation.reportsResets = false
 	s := &Stepper{simulation: simulation, world: simulation.World().(*devices)}
 	for i, name := range simulation.names {
 		list, err := simulation.devicesOf(name, 0, false)

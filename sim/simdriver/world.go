@@ -85,6 +85,8 @@ const (
 	pausedSize = 4  // a uint32, 1 while paused
 	speedSize  = 8  // a float64, as Config.Speed
 	stepSize   = 4  // a uint32, the number of steps
+
+	resettingSize = 4 // see iface.PropertyResetting
 )
 
 // property gets or sets a property: of a model its color, as in Stage; of the
@@ -101,6 +103,9 @@ func (s *Simulation) property(subtype uint8, req *iface.SimulationPropertyReq) (
 		return color(m, get, req)
 	case prop == iface.PropertyStart || prop == iface.PropertyStartObjects || prop == iface.PropertyStartWorld:
 		return s.startProperty(prop, get, req)
+	case prop == iface.PropertyResetting && !get && len(req.Value) == resettingSize:
+		s.resets.setResetting(req.Value)
+		return nil, true
 	case prop == "time" && get:
 		req.Value = binary.LittleEndian.AppendUint64(make([]byte, 0, timeSize), uint64(s.world.Microseconds()))
 		return req, true

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"callboard/bridge/config"
 	"callboard/player"
@@ -76,6 +77,11 @@ func (s Simulation) isPaused(ctx context.Context) bool {
 
 func (s Simulation) step(ctx context.Context) error {
 	return s.set(ctx, "", "step", binary.LittleEndian.AppendUint32(nil, 1))
+}
+
+// SetResetting reports to callboard sim that a reset lasts for at most a time. 0 ends the reset.
+func (s Simulation) SetResetting(ctx context.Context, lifetime time.Duration) error {
+	return s.set(ctx, "", iface.PropertyResetting, binary.LittleEndian.AppendUint32(nil, uint32(lifetime.Milliseconds())))
 }
 
 // putBack places the selected models of the world that a start belongs to, except those in skipped.

@@ -66,7 +66,9 @@ func newSource(r *Recorder, s Server) (*source, error) {
 		Wait: o.redial.Wait, Locate: r.atlas.Locate,
 	}
 	var err error
-	o.annotator, err = annotate.New(annotate.Config{Client: connection, Robots: s.Settings, Simulation: o.simulationDevice, Budget: &r.polls, Reckoner: o.reckonerOf})
+	o.annotator, err = annotate.New(annotate.Config{
+		Client: connection, Robots: s.Settings, Simulation: o.simulationDevice, Budget: &r.polls, Reckoner: o.reckonerOf, FollowsSimulator: true,
+	})
 	if err != nil {
 		return nil, fmt.Errorf("record: Player server %s: %w", s.Address, err)
 	}

@@ -34,6 +34,8 @@ type Config struct {
 	Budget     *Budget // shared by all servers of a broker or recorder; required
 	// Reckoner returns that of a robot, or nil. Default: no robot has one.
 	Reckoner func(robot string) Reckoner
+	// FollowsSimulator takes the trials from callboard sim. Default: only SetTrial and gateways begin them.
+	FollowsSimulator bool
 }
 
 // Annotator stands between a client and its handler. Unless they are atomic, its
@@ -269,6 +271,7 @@ func (a *Annotator) store(from client.Device) *device {
 func (a *Annotator) annotate(d *device) client.Device {
 	out := d.Device
 	n := &out.Annotation
+	a.takeSimulatorTrial(n)
 	n.Silent = n.Silent || d.silent
 	n.Simulated = n.Simulated || a.simulated && player.Converts(d.Driver)
 	n.Trial += a.trial.applied.Number // a gateway's broker counts its own resets

@@ -21,6 +21,8 @@ func (r *relay) Listed(devices []client.Device) {
 	for i := range devices {
 		if d := r.annotator.devices[key(devices[i].Addr)]; d != nil {
 			devices[i].Annotation = d.reported
+		} else {
+			r.annotator.takeSimulatorTrial(&devices[i].Annotation)
 		}
 	}
 	r.AnnotationRelay.Listed(devices)
@@ -29,6 +31,7 @@ func (r *relay) Listed(devices []client.Device) {
 // Annotated implements client.AnnotationRelay.
 func (r *relay) Annotated(addr player.Addr, a player.Annotation) {
 	if r.annotator.devices[key(addr)] == nil {
+		r.annotator.takeSimulatorTrial(&a)
 		r.AnnotationRelay.Annotated(addr, a)
 	}
 }

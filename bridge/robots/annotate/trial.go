@@ -43,6 +43,16 @@ func (a *Annotator) SetTrial(t Trial) { a.trial.wanted.Store(&t) }
 // LatestStamp returns the simulated time in s of the server's newest reading. It is safe for concurrent use.
 func (a *Annotator) LatestStamp() float64 { return math.Float64frombits(a.trial.latest.Load()) }
 
+// takeSimulatorTrial keeps or removes the marks of callboard sim. A broker must not follow them: it would count
+// its own resets twice, and a program without a token for the whole world could restart all conditions.
+func (a *Annotator) takeSimulatorTrial(n *player.Annotation) {
+	if n.HasSimulatorTrial && !a.config.FollowsSimulator {
+		n.Trial = 0
+		n.Resetting = false
+	}
+	n.HasSimulatorTrial = false
+}
+
 // followTrial precedes each message.
 func (a *Annotator) followTrial(h player.Header) {
 	wanted := a.trial.wanted.Load()
