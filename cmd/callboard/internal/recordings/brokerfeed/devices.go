@@ -19,6 +19,7 @@ func (b *brokerSource) update(r *brokerRobot, d *player.Device) {
 
 // annotate sets the annotation of d.
 func (b *brokerSource) annotate(r *brokerRobot, d *player.Device, a player.Annotation) {
+	a.ReportsResets = a.ReportsResets || d.Annotation.ReportsResets
 	if a == d.Annotation {
 		return
 	}
@@ -39,6 +40,10 @@ func (b *brokerSource) listed(r *brokerRobot, d *player.Device) {
 	if r.up { // the list may be ahead of the readings
 		d.Annotation.Trial = old.Annotation.Trial
 		d.Annotation.Resetting = old.Annotation.Resetting
+		d.Annotation.Silent = old.Annotation.Silent
+	}
+	if r.isSimulated && d.Interf == player.InterfacePosition2D {
+		d.Annotation.ReportsResets = true
 	}
 	if !reflect.DeepEqual(d, old) {
 		b.update(r, d)

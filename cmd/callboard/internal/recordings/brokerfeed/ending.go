@@ -65,6 +65,9 @@ func (b *brokerSource) awaitEnd(ctx context.Context) {
 	asking.Go(func() { askForLastNumbers(ctx, b.client, askInterval, replies) })
 	e.wait(ctx, replies)
 	e.releaseHeld(ctx)
+	if e.isComplete() {
+		b.confirmLastOutages(ctx)
+	}
 	e.report()
 }
 

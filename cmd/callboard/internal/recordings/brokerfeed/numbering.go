@@ -49,18 +49,33 @@ func askForLastNumbers(ctx context.Context, client *callboard.Client, interval t
 	}
 }
 
-// sample is the last number that a source had assigned at a time of the recorder's clock.
+// sample is the last number that a source had assigned at some time between a question and its reply.
 type sample struct {
-	at   time.Time
-	last uint64
+	at         time.Time // of the question, by the recorder's clock
+	answeredAt time.Time
+	last       uint64
+}
+
+// stampedDevice identifies a device whose stamps are of one clock.
+type stampedDevice struct {
+	robot, interf string
+	index         int
+}
+
+// datedStamp is the stamp of a reading in s, and its log time.
+type datedStamp struct {
+	stamp  float64
+	logged time.Time
 }
 
 // sourceHistory dates the notifications of one source. The replies that it gets its samples from
-// overtake a backlog, so they show when a late notification was numbered.
+// overtake a backlog, so they show between which times a late notification was numbered.
 type sourceHistory struct {
 	samples    []sample  // from the latest one that is not ahead of the received notifications
 	logged     time.Time // of the latest event
 	hasBacklog bool
+	isDelayed  bool // at the latest event, it had a backlog, or its replies were overdue
+	latest     map[stampedDevice]datedStamp
 }
 
 // add takes a new sample, and drops those that the received notifications have passed.
@@ -76,17 +91,43 @@ func (h *sourceHistory) reaching(seq uint64) int {
 	return slices.IndexFunc(h.samples, func(s sample) bool { return s.last >= seq })
 }
 
-// logTimeOf returns when a notification would have arrived without a backlog.
-// Estimates are less exact than a prompt arrival, so they begin only once a delay is certain.
-func (h *sourceHistory) logTimeOf(seq uint64, arrivedAt time.Time) time.Time {
-	i := h.reaching(seq)
-	h.hasBacklog = i >= 0 && (h.hasBacklog || arrivedAt.Sub(h.samples[i].at) > minBacklog)
-	logged := arrivedAt
-	if h.hasBacklog {
-		numberedAt, _ := h.numberedAt(seq)
-		logged = earlier(logged, numberedAt)
+// hasArrivedUpTo reports whether all notifications that were numbered up to a time have arrived.
+func (h *sourceHistory) hasArrivedUpTo(t time.Time, received uint64) bool {
+	return slices.ContainsFunc(h.samples, func(s sample) bool { return s.at.After(t) && s.last <= received })
+}
+
+// boundsOf returns the times between which a notification would have arrived without a backlog. Estimates are
+// less exact than a prompt arrival, so they begin only once a delay is certain, or the source's replies are overdue.
+func (h *sourceHistory) boundsOf(seq uint64, arrivedAt time.Time) (earliest, latest time.Time) {
+	latest = arrivedAt
+	for _, s := range h.samples {
+		if s.last >= seq {
+			latest = earlier(latest, s.answeredAt)
+			break
+		}
+		earliest = s.at
 	}
-	return later(h.logged, logged)
+	isOverdue := !earliest.IsZero() && latest.Sub(earliest) > sampleInterval+minBacklog
+	isOvertaken := latest.Before(arrivedAt)
+	h.hasBacklog = isOvertaken && (h.hasBacklog || arrivedAt.Sub(latest) > minBacklog)
+	h.isDelayed = h.hasBacklog || isOverdue
+	if !h.isDelayed {
+		return arrivedAt, arrivedAt
+	}
+	return earliest, latest
+}
+
+// date returns the time within some bounds at which a reading would have arrived, if its delay had
+// stayed that of its device's previous one.
+func (h *sourceHistory) date(n *callboard.Notification, earliest, latest time.Time) time.Time {
+	device := stampedDevice{n.Robot, n.Interface, n.Index}
+	previous, hasPrevious := h.latest[device]
+	logged := latest
+	if step := n.Time - previous.stamp; hasPrevious && step >= 0 && step < latest.Sub(previous.logged).Seconds() {
+		logged = later(earliest, previous.logged.Add(time.Duration(step*float64(time.Second))))
+	}
+	h.latest[device] = datedStamp{n.Time, logged}
+	return logged
 }
 
 // numberedAt estimates when the source assigned a number. It reports false if no sample has reached that number.
@@ -114,7 +155,7 @@ func (b *brokerSource) takeSamples(reply lastNumbers) {
 	for _, answer := range reply.brokers {
 		for _, sequence := range answer.Sequences {
 			if sequence.Session == session {
-				b.historyOf(sequence.Source).add(sample{at, sequence.Last}, b.received[sequence.Source])
+				b.historyOf(sequence.Source).add(sample{at, reply.askedAt.Add(reply.took), sequence.Last}, b.received[sequence.Source])
 			}
 		}
 	}
@@ -122,7 +163,7 @@ func (b *brokerSource) takeSamples(reply lastNumbers) {
 
 func (b *brokerSource) historyOf(source string) *sourceHistory {
 	if b.histories[source] == nil {
-		b.histories[source] = &sourceHistory{}
+		b.histories[source] = &sourceHistory{latest: map[stampedDevice]datedStamp{}}
 	}
 	return b.histories[source]
 }
@@ -136,7 +177,13 @@ func (b *brokerSource) logTimeOf(event callboard.Event, arrivedAt time.Time) tim
 	}
 	history := b.historyOf(source)
 	next := b.received[source] + 1 // also for an event without a number, which precedes that notification
-	history.logged = b.notAfterStop(history.logTimeOf(next, arrivedAt))
+	logged, latest := history.boundsOf(next, arrivedAt)
+	if n, isNotification := event.(*callboard.Notification); isNotification {
+		logged = history.date(n, logged, latest)
+	} else if logged.IsZero() {
+		logged = latest
+	}
+	history.logged = b.notAfterStop(later(history.logged, logged))
 	return history.logged
 }
 

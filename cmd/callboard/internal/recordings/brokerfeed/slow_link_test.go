@@ -93,7 +93,7 @@ func TestOneListServesRobotsThatCameUpTogether(t *testing.T) {
 			}
 		}
 		tell := func(robot, state string, afterListed float64) error {
-			event := protocol.Robot{Robot: robot, State: state, Since: source.robot(robot).since + afterListed}
+			event := protocol.Robot{Robot: robot, State: state, Since: source.robot(robot).since + afterListed, Seen: protocol.Versions{"b1": 1}}
 			return source.take(t.Context(), &callboard.Robot{Robot: event})
 		}
 		r.Must(tell("unlisted", protocol.RobotUp, 1))

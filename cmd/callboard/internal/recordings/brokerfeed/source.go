@@ -61,6 +61,13 @@ type brokerRobot struct {
 	isRecorded          bool   // it has been up
 	state               string // as listed last; "" if it has not been listed since it left
 	since               float64
+	isSimulated         bool // its broker can reset it
+
+	readAt           map[string]time.Time // by device, the log time of its latest reading in this session
+	unplacedSilences map[string]bool      // devices that were reported as silent while readings were delayed
+
+	session session
+	absence *absence // nil unless it was last reported as away
 }
 
 func (b *brokerSource) run(ctx context.Context) error {
@@ -98,6 +105,7 @@ func (b *brokerSource) follow(ctx context.Context, events <-chan callboard.Event
 			return ctx.Err()
 		case reply := <-replies:
 			b.takeSamples(reply)
+			b.confirmOutages(ctx)
 		case e, ok := <-events:
 			if !ok {
 				return b.client.Err()
@@ -110,6 +118,9 @@ func (b *brokerSource) follow(ctx context.Context, events <-chan callboard.Event
 }
 
 func (b *brokerSource) subscribe(ctx context.Context) error {
+	if _, err := b.client.Subscribe(ctx, startsOf(b.asked[0])); err != nil {
+		return err
+	}
 	for i, s := range b.asked {
 		subscribed, err := b.client.Subscribe(ctx, s)
 		if err != nil {
@@ -144,7 +155,11 @@ func (b *brokerSource) list(ctx context.Context) error {
 		}
 		r := b.robot(one.Robot.Robot)
 		r.brokers[one.Broker] = true
+		if one.Unreachable && r.isRecorded { // the entry lacks what is known already
+			continue
+		}
 		r.world, r.player, r.state, r.since = one.World, one.Player, one.State, one.Since
+		r.isSimulated = one.Simulated && one.Replay == ""
 		if r.server.Robot == 0 && r.player != "" {
 			r.server = b.servers.assign(r.player)
 		}
@@ -161,6 +176,8 @@ func (b *brokerSource) robot(name string) *brokerRobot {
 	r := b.robots[name]
 	if r == nil {
 		r = &brokerRobot{name: name, brokers: map[string]bool{}, devices: map[string]*player.Device{}, heard: map[string]bool{}}
+		r.readAt = map[string]time.Time{}
+		r.unplacedSilences = map[string]bool{}
 		b.robots[name] = r
 	}
 	return r
@@ -192,6 +209,9 @@ func (b *brokerSource) take(ctx context.Context, event callboard.Event) error {
 	switch e := event.(type) {
 	case *callboard.Notification:
 		b.noteReceived(e.Source, e.Seq)
+		if isOnlyStart(e) {
+			return nil
+		}
 		if err := b.listLateDevice(ctx, e); err != nil && ctx.Err() == nil {
 			b.log.Warn("a device may be recorded without its geometry", "robot", e.Robot, "err", err)
 		}
@@ -236,32 +256,11 @@ func (b *brokerSource) tell(r *brokerRobot, rec recording.Record) {
 	b.put(&rec)
 }
 
-// begin records that a robot is up, with its devices.
-func (b *brokerSource) begin(r *brokerRobot) {
-	if r.state != protocol.RobotUp {
-		b.log.Warn("the broker did not list a robot as up; it may be recorded without its world and geometry", "robot", r.name)
-	}
-	up := recording.Record{Kind: recording.Up}
-	for _, d := range r.devices {
-		up.Devices = append(up.Devices, d)
-	}
-	sorting.SortFunc(up.Devices, func(a, b *player.Device) int {
-		return int(a.Interf)<<16 + int(a.Index) - int(b.Interf)<<16 - int(b.Index)
-	})
-	r.up = true
-	r.isRecorded = true
-	r.current = nil
-	clear(r.heard)
-	b.tell(r, up)
-}
-
 // notification takes the messages that a reading came of.
 func (b *brokerSource) notification(n *callboard.Notification) error {
 	r := b.robot(n.Robot)
 	r.brokers[brokerOf(n.Source)] = true
-	if !r.up {
-		b.begin(r)
-	}
+	b.followSession(r, n)
 	i, ok := player.ParseInterface(n.Interface)
 	if !ok {
 		return nil
@@ -318,6 +317,7 @@ func (b *brokerSource) message(r *brokerRobot, m *player.Message, object []byte)
 	if m.Type == player.Data {
 		h := m.Header
 		h.Addr = d.Addr
+		r.readAt[d.Addr.String()] = b.logTime
 		b.recordCurrentEvents(r, h.Timestamp)
 		b.tell(r, recording.Record{Kind: recording.Data, Device: d, Header: h, Payload: payload, Object: object})
 		return nil
@@ -335,45 +335,4 @@ func (b *brokerSource) warn(i player.Interface, message string, about ...any) {
 		b.told[i] = true
 		b.log.Warn(message, append([]any{"interface", i.String()}, about...)...)
 	}
-}
-
-// state takes what became of a robot.
-func (b *brokerSource) state(ctx context.Context, e *callboard.Robot) error {
-	r := b.robot(e.Robot.Robot)
-	r.brokers[brokerOf(e.Source)] = true
-	if e.Device != "" { // the robot goes on
-		if d := r.devices[e.Device]; d != nil {
-			a := d.Annotation
-			a.Silent = e.State == protocol.RobotAway
-			b.annotate(r, d, a)
-		}
-		return nil
-	}
-	switch e.State {
-	case protocol.RobotUp:
-		isListed := e.Since < r.since+1e-3
-		if r.up && isListed {
-			return nil
-		}
-		// A list can take seconds, so one serves all robots that came up together.
-		if !isListed || r.state != protocol.RobotUp {
-			if err := b.list(ctx); err != nil {
-				return err
-			}
-		}
-		b.begin(r)
-	case protocol.RobotAway:
-		r.state = ""
-		if r.up {
-			r.up = false
-			b.tell(r, recording.Record{Kind: recording.Down})
-		}
-	case protocol.RobotOverflow:
-		rec := recording.Record{Kind: recording.Lost}
-		if e.Lost != nil {
-			rec.Count = *e.Lost
-		}
-		b.tell(r, rec)
-	}
-	return nil
 }
