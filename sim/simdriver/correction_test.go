@@ -23,8 +23,14 @@ type corrector struct {
 	stalled    bool
 }
 
-func (c *corrector) Up(d []client.Device)    { c.annotation = d[0].Annotation; c.up <- d }
-func (c *corrector) Changed(d client.Device) { c.annotation = d.Annotation; c.changes++ }
+func (c *corrector) Up(d []client.Device) { c.annotation = d[0].Annotation; c.up <- d }
+func (c *corrector) Changed(d client.Device) {
+	if d.Annotation.Trial == c.annotation.Trial {
+		c.changes++
+	}
+	c.annotation = d.Annotation
+}
+
 func (c *corrector) Message(_ player.Header, payload any) {
 	p := payload.(*iface.Position2DData)
 	c.pose = c.annotation.Correction.Apply(player.Transform{X: p.Pos.Px, Y: p.Pos.Py, Yaw: p.Pos.Pa})
@@ -91,6 +97,9 @@ func testCorrection(t *testing.T, robot string) {
 	after(c.Request(ctx, positionDevice, iface.ReqPosition2DSetOdom, &iface.Position2DSetOdomReq{Pose: iface.Pose2D{Py: 9, Pa: -2}}, nil), 2)
 	after(c.Request(ctx, positionDevice, iface.ReqPosition2DResetOdom, nil, nil), 2)
 	after(c.Send(ctx, worldDevice, iface.CmdSimulationReset, nil), 2)
+	if got.annotation.Trial != 1 {
+		t.Errorf("after one reset, the trial is %d", got.annotation.Trial)
+	}
 	if !got.stalled || (got.changes == 0) != (robot == "gps") {
 		t.Errorf("stalled %t, %d corrections", got.stalled, got.changes)
 	}

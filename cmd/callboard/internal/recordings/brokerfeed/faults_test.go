@@ -216,7 +216,7 @@ func TestASilenceKeepsItsPlaceBehindACutLink(t *testing.T) {
 		r := rig.Of(t)
 		robot := &rig.Robot{Bumpers: 1}
 		robot.PressBumpers(true)
-		row := r.Row(r.Player(robot).Table("r0")+"[robot.r0.devices.bumper]\nevents = false\n", "", "")
+		row := r.Row(r.Player(robot).Table("r0")+"[robot.r0]\ndevice.bumper.events = false\n", "", "")
 		row[2].AwaitRobots(1)
 		finishNear := recordBroker(r, row[0])
 		finishFar := recordBroker(r, row[2])
