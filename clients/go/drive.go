@@ -27,7 +27,7 @@ const (
 	streamInterval = 0.08
 	maxLaneOverlap = 12
 	haltTTL        = 1
-	leastExtension = 0.001
+	eventDelay     = 1 // within which the broker reports an interruption
 	tooSlow        = "the loop did not renew it within 0.5 s"
 	takesNoPattern = "a live loop renews the velocity of each robot, so it takes no pattern; name each robot"
 	renewedLate    = "it was renewed too late, because the loop sends more commands than the connection carries"
@@ -58,7 +58,6 @@ type lane struct {
 	unanswered int
 	running    *velocity
 	goal       bool // one may be running
-	hasDriven  bool // the loop has sent a velocity
 
 	confirmedUntil float64 // the latest deadline that the broker has confirmed since the robot started; 0: none
 }
@@ -119,7 +118,9 @@ func (d *drive) refused() error {
 func (d *drive) noteInterrupted(robot, reason string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if l := d.lanes[robot]; l == nil || !l.hasDriven {
+	l := d.lanes[robot]
+	isOfLoop := l != nil && (l.running != nil || d.now() < l.confirmedUntil+eventDelay)
+	if !isOfLoop {
 		d.interrupted[robot] = reason
 	}
 }
@@ -169,7 +170,6 @@ func (d *drive) start(c Command, now float64) {
 		if v.hasDuration {
 			j.command.EndsAfter = lasts
 		}
-		l.hasDriven = true
 		j.velocity = v
 		j.until = v.until
 		if l.running == nil {
@@ -208,7 +208,7 @@ func (d *drive) expire(l *lane, v *velocity) {
 		d.interrupt(l, why)
 		return
 	}
-	r, err := d.request(&job{command: Command{Robot: l.robot, Index: v.index, Name: "extend", Args: []any{leastExtension}}})
+	r, err := d.request(&job{command: Command{Robot: l.robot, Index: v.index, Name: "extend", Args: []any{0}}})
 	d.workers.Go(func() {
 		var result json.RawMessage
 		if err == nil {

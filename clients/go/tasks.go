@@ -132,6 +132,7 @@ func (c *Client) Request(ctx context.Context, r Request) (json.RawMessage, error
 // commandOnce sends a command with a key: it is carried out once, whatever becomes of
 // connections and brokers meanwhile.
 func (c *Client) commandOnce(ctx context.Context, command Command) (json.RawMessage, error) {
+	defer c.queue.useReserve()()
 	return c.ask(ctx, &asked{key: command.Key, command: &command}, time.Duration(command.TTL*float64(time.Second)))
 }
 

@@ -5,7 +5,7 @@ import { hasPattern, refusedByHold, requireConfirmed } from "./hold.js";
 
 const bound = 0.5; // s that a velocity outlasts the step that sent or extended it
 const extendBelow = 0.45; // s left
-const leastExtension = 0.001; // s
+const eventDelay = 1; // s within which the broker reports an interruption
 const longest = 3600; // s, of a duration that a broker accepts
 // A velocity or extension delays the robot's next command by at most streamInterval. Of those
 // that are then still unanswered, there are at most maxLaneOverlap for a robot.
@@ -39,7 +39,6 @@ const renewedLate = "it was renewed too late, because the loop sends more comman
  * @property {Set<Promise<void>>} unanswered
  * @property {Velocity | null} running
  * @property {boolean} goal one may be running
- * @property {boolean} [hasDriven] the loop has sent a velocity
  * @property {number} confirmedUntil the latest deadline that the broker has confirmed since the robot started; 0: none
  */
 
@@ -89,7 +88,9 @@ export class Drive {
    * @param {{robot: string, reason: string}} interruption
    */
   noteInterrupted({ robot, reason }) {
-    if (!this.#lanes.get(robot)?.hasDriven) this.#interrupted.set(robot, reason);
+    const lane = this.#lanes.get(robot);
+    const isOfLoop = lane && (lane.running || now() < lane.confirmedUntil + eventDelay);
+    if (!isOfLoop) this.#interrupted.set(robot, reason);
   }
 
   /** Returns the reductions and interruptions since the last call. */
@@ -118,7 +119,7 @@ export class Drive {
     lane.running = null;
     const interrupt = () => this.#interrupt(lane, v.why || tooSlow);
     if (!v.hasDuration) return interrupt();
-    const answer = this.#send({ robot: lane.robot, index: v.index, name: "extend", args: [leastExtension] }).catch(() => null).then((result) => {
+    const answer = this.#send({ robot: lane.robot, index: v.index, name: "extend", args: [0] }).catch(() => null).then((result) => {
       lane.unanswered.delete(answer);
       if (!result?.finished) interrupt();
     });
@@ -146,7 +147,6 @@ export class Drive {
       const speeds = [...args, 0, 0].slice(0, 3);
       const velocity = { index, until: time + bound, hasDuration: lasts < Infinity, why: "" };
       if (!lane.running) lane.confirmedUntil = 0;
-      lane.hasDriven = true;
       lane.running = speeds.some(Boolean) ? velocity : null;
       const last = lane.jobs.at(-1)?.velocity;
       if (last && last.index === index) lane.jobs.pop(); // it would be replaced at once

@@ -172,6 +172,7 @@ const (
 
 // Extend lets a sender's running velocity last for a time from when that was asked. It keeps any
 // reduction. If the velocity is untimed, only its watchdog moves, and not past a command timeout.
+// A length of 0 changes nothing.
 func (m *Machine) Extend(now time.Time, from sender.Sender, a player.Addr, issued time.Time, length time.Duration) Extension {
 	for _, d := range m.devices {
 		m.expireMotion(now, d)
@@ -179,6 +180,8 @@ func (m *Machine) Extend(now time.Time, from sender.Sender, a player.Addr, issue
 		isRunning := d.addr == a && c != nil && c.Kind == Velocity && ownerOf(c.From) == ownerOf(from) && d.due == ""
 		switch {
 		case !isRunning:
+		case length == 0:
+			return Extended
 		case !c.Until.IsZero():
 			c.endAt(issued.Add(length))
 			return Extended

@@ -10,8 +10,8 @@ import (
 
 // extendCommand moves the deadline of its sender's running velocity.
 var extendCommand = command{
-	name: "extend", args: "FOR in s, more than 0 and at most 3600", interf: player.InterfacePosition2D, least: 1, most: 1,
-	valid: func(a []float64) bool { return a[0] > 0 && a[0] <= longestTTL.Seconds() },
+	name: "extend", args: "FOR in s, from 0 to 3600", interf: player.InterfacePosition2D, least: 1, most: 1,
+	valid: func(a []float64) bool { return a[0] >= 0 && a[0] <= longestTTL.Seconds() },
 }
 
 func (o *order) extends() bool { return o.known.name == extendCommand.name }

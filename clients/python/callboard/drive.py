@@ -18,7 +18,7 @@ from .messages import Message
 
 BOUND = 0.5  # s that a velocity outlasts the step that sent or extended it
 EXTEND_BELOW = 0.45  # s left
-LEAST_EXTENSION = 0.001  # s
+EVENT_DELAY = 1.0  # s within which the broker reports an interruption
 LONGEST = 3600  # s, of a duration that a broker accepts
 # A velocity or extension delays the robot's next command by at most STREAM_INTERVAL. Of those
 # that are then still unanswered, there are at most MAX_LANE_OVERLAP for a robot.
@@ -60,7 +60,6 @@ class _Lane:
     awaited: _Job | None = None  # the next job waits for its answer
     unanswered: set[asyncio.Task[None]] = field(default_factory=set)
     running: _Velocity | None = None
-    has_driven: bool = False  # the loop has sent a velocity
     goal: bool = False  # one may be running
     confirmed_until: float = 0  # the latest deadline that the broker has confirmed since the robot started; 0: none
 
@@ -116,7 +115,8 @@ class Drive:
     def note_interrupted(self, robot: str, reason: str) -> None:
         """Takes the broker's event. The answers to the loop's own commands report their interruptions sooner."""
         lane = self._lanes.get(robot)
-        if not lane or not lane.has_driven:
+        is_of_loop = lane and (lane.running or time.monotonic() < lane.confirmed_until + EVENT_DELAY)
+        if not is_of_loop:
             self._interrupted[robot] = reason
 
     def report(self) -> tuple[dict[str, list[str]], dict[str, str]]:
@@ -145,7 +145,7 @@ class Drive:
     async def _ask_for_outcome(self, lane: _Lane, v: _Velocity) -> None:
         """Only the broker knows whether the duration had passed first, because that counts the robot's time."""
         with contextlib.suppress(CallboardError):
-            if _is_finished(await self._send({**v.device, "name": "extend", "args": [LEAST_EXTENSION]})):
+            if _is_finished(await self._send({**v.device, "name": "extend", "args": [0]})):
                 return
         self._interrupt(lane, v.why or TOO_SLOW)
 
@@ -166,7 +166,6 @@ class Drive:
                 job.command["ends_after"] = duration
             if not lane.running:
                 lane.confirmed_until = 0
-            lane.has_driven = True
             lane.running = v if any(speeds) else None
             if lane.jobs and (last := lane.jobs[-1].velocity) and last.device == device:
                 lane.jobs.pop()  # it would be replaced at once

@@ -249,3 +249,21 @@ func TestDurationEndsByRealTimeWithoutReadings(t *testing.T) {
 		})
 	}
 }
+
+func TestExtendByZeroOnlyAsks(t *testing.T) {
+	inLane(t, "over a slow link", laneSettings{}, func(s *lane) {
+		s.program.host.Cable.SetPath(s.edge.Cable, memnet.Path{Delay: 50 * time.Millisecond})
+		command := func(c callboard.Command) (json.RawMessage, error) { return s.program.Command(s.Context(), c) }
+		ask := callboard.Command{Robot: "r0", Name: "extend", Args: []any{0}}
+		_, err := command(callboard.Command{Robot: "r0", Name: "velocity", Args: []any{0.5, 0, 0, 3}, Untimed: true, EndsAfter: 1})
+		s.Must(err)
+		_, err = command(ask)
+		s.Must(err)
+		time.Sleep(5 * time.Second)
+		wantNear(s.Rig, "x", s.robot.X(), 0.5, 0.06)
+		result, err := command(ask)
+		if err != nil || !protocol.IsFinished(result) {
+			s.Fatalf("the result is %s, %v; expected finished", result, err)
+		}
+	})
+}
