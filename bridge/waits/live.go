@@ -103,17 +103,14 @@ func (s *Set) followClock(ctx context.Context, w *wait) {
 // markEnd has a wait whose counted time has passed end behind the matches that are still on their way.
 func (s *Set) markEnd(ctx context.Context, w *wait) {
 	w.mu.Lock()
-	clock := w.cursor.Clock
-	isDue := w.spec.Timeout != nil && clock.hasReached(*w.spec.Timeout) && !w.isSleep() && !w.hasEnded() && !w.hasMarker
+	clock := &w.cursor.Clock
+	hasPassed := w.spec.Timeout != nil && clock.Elapsed > 0 && clock.hasReached(*w.spec.Timeout) // the latest readings are tested in any case
+	isDue := hasPassed && !w.isSleep() && !w.hasEnded() && !w.hasMarker
 	w.mu.Unlock()
 	if !isDue {
 		return
 	}
-	robots := w.spec.Robots
-	if clock.Time != nil {
-		robots = []string{clock.Robot}
-	}
-	err := s.config.Broker.Subscribe(ctx, w.conn, protocol.Subscribe{Op: protocol.OpSubscribe, Subscription: trueAfter(markerID, robots, 0)})
+	err := s.config.Broker.Subscribe(ctx, w.conn, protocol.Subscribe{Op: protocol.OpSubscribe, Subscription: trueAfter(markerID, w.spec.Robots, 0)})
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.hasMarker = err == nil // otherwise the next look tries again

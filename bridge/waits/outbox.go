@@ -28,6 +28,11 @@ func (o outbox) update(change func()) {
 func (o outbox) Notify(n protocol.Notify, _ time.Time) {
 	o.update(func() {
 		match := matchOf(n)
+		if o.isMarked[n.Source] { // it is from after the timeout
+			match = nil
+		} else if match != nil && n.Source != protocol.Corrections {
+			o.isMarked[n.Source] = false
+		}
 		o.inbox.add(item{source: n.Source, seq: n.Seq, match: match, arrived: time.Now(), isLapse: o.blindness.noteState(match)})
 		for _, m := range n.Subscriptions {
 			if !m.Blind && n.Source != protocol.Corrections {
@@ -36,11 +41,20 @@ func (o outbox) Notify(n protocol.Notify, _ time.Time) {
 			if m.ID == timerID && m.State != nil && !m.Blind {
 				o.noteTimer(n.Robot, *m.State)
 			}
-			if m.ID == markerID {
-				o.timeOut()
+			if m.ID == markerID && !o.isMarked[n.Source] {
+				o.noteMarker(n.Source)
 			}
 		}
 	})
+}
+
+// noteMarker ends the wait once no source has earlier matches left. If one never answers, the counted time ends it.
+func (o outbox) noteMarker(source string) {
+	o.isMarked[source] = true
+	o.cursor.Clock.MayBeLate = true
+	if !slices.Contains(slices.Collect(maps.Values(o.isMarked)), false) {
+		o.timeOut()
+	}
 }
 
 func (o outbox) noteTimer(robot string, hasRung bool) {

@@ -40,13 +40,14 @@ type wait struct {
 	returned   []string // the robots of which the client has yet to learn that they were away
 	isUnknown  bool     // no broker knew the robot of its clock at the last look
 	hasMarker  bool
-	timed      []string // the other robots that have a timer
-	onFault    func()   // is called when the client gets the fault; nil: nothing is
-	heldAt     *int64   // in a run, the step at which it may not answer
+	isMarked   map[string]bool // by source that has sent a match or the marker: it has sent the marker
+	timed      []string        // the other robots that have a timer
+	onFault    func()          // is called when the client gets the fault; nil: nothing is
+	heldAt     *int64          // in a run, the step at which it may not answer
 }
 
 func newWait(spec protocol.Wait, from cursor, number uint64) *wait {
-	w := &wait{spec: spec, cursor: from, number: number, changed: make(chan struct{}, 1), hasTimer: make(chan struct{}, 1), stop: func() {}}
+	w := &wait{spec: spec, cursor: from, number: number, isMarked: map[string]bool{}, changed: make(chan struct{}, 1), hasTimer: make(chan struct{}, 1), stop: func() {}}
 	w.inbox.keepsLatest = spec.Keep == protocol.KeepLatest && (spec.Trigger == "" || spec.Trigger == protocol.TriggerEvery)
 	if w.cursor.Clock.Robot == "" {
 		w.cursor.Clock.Robot = w.firstNamed()

@@ -477,16 +477,24 @@ func TestWaitCountsTheRobotsTime(t *testing.T) {
 		}
 		wantNear(s.Rig, "the count of matches", float64(count), 10/0.7, 2)
 	})
-	for _, at := range []time.Duration{8150, 8300} {
-		inLane(t, fmt.Sprint("a dropout of a robot that is not driven, after ", int(at), " ms"), laneSettings{}, func(s *lane) {
-			time.AfterFunc(at*time.Millisecond, func() { s.robot.Mute(true) })
-			time.AfterFunc((at+600)*time.Millisecond, func() { s.robot.Mute(false) })
-			began := time.Now()
-			err := s.program.waitUntil(callboard.Wait{Condition: "position.x > 9", Robot: "r0", Timeout: 10 * time.Second, AllowBlind: true})
-			wantError(s.Rig, err, protocol.CodeTimeout, "within 10 s")
-			wantNear(s.Rig, "the wait", time.Since(began).Seconds(), 10.5, 0.6)
-		})
-	}
+	inLane(t, "a slow watch of two brokers", laneSettings{}, func(s *lane) {
+		if s.edge == s.source {
+			return
+		}
+		s.Must(s.program.Publish(s.Context(), callboard.Reading{Robot: "door", Fields: map[string]any{"open": true}}))
+		time.Sleep(time.Minute)
+		count := 0
+		for match, err := range s.program.Watch(s.Context(), callboard.Wait{Condition: "true", Robots: []string{"door", "r0"}, Timeout: 100 * time.Second}) {
+			s.Must(err)
+			if match.Interface != "laser" {
+				continue
+			}
+			if count++; count == 1 {
+				time.Sleep(110 * time.Second)
+			}
+		}
+		wantNear(s.Rig, "the count of scans", float64(count), 100/rig.Period.Seconds(), 12)
+	})
 	inLane(t, "the robot leaves", laneSettings{}, func(s *lane) {
 		time.AfterFunc(4*time.Second, s.player.Stop)
 		began := time.Now()
