@@ -38,11 +38,12 @@ func TestCpp(t *testing.T) {
 	})
 	t.Run("installed", func(t *testing.T) {
 		t.Parallel()
-		build := buildCpp(t, cppByInstall(t), "", "examples/guard.cpp", "examples/wall.cpp", "examples/watch.cpp", "testdata/slow_name.cpp")
+		build := buildCpp(t, cppByInstall(t), "", "examples/guard.cpp", "examples/wall.cpp", "examples/watch.cpp", "testdata/slow_name.cpp", "testdata/uncaught.cpp")
 		testCppExample(t, build)
 		testCppWall(t, build)
 		testCppInterrupt(t, build)
 		testCppSlowName(t, build)
+		expectQuietEnd(t, []string{filepath.Join(build, "uncaught")}, "cave")
 		testWall(t, []string{filepath.Join(build, "wall")})
 	})
 	t.Run("own-repository", func(t *testing.T) {

@@ -149,11 +149,14 @@ func testWallInRuns(t *testing.T, wall []string) {
 		t.Errorf("the same program gave the digests %s and %s", first, second)
 	}
 	runWall(t, binary, wall, filepath.Join(folder, "lane-seed-1.mcap"))
-	cutShort := "'" + strings.Join(wall, "' '") + "'"
-	if !strings.Contains(t.Name(), "cpp") && !strings.Contains(t.Name(), "Cpp") { // that example catches and prints the error
-		cutShort += " 2>/dev/null"
-	}
-	if out, err := exec.Command(binary, "run", world, "--duration", "0.5", "--controller", cutShort).CombinedOutput(); err != nil {
+	expectQuietEnd(t, wall, world)
+}
+
+// expectQuietEnd ends a run while its program waits, which is no crash.
+func expectQuietEnd(t *testing.T, program []string, world string) {
+	t.Helper()
+	cmd := exec.Command(systemtest.Callboard(t), "run", world, "--duration", "0.5", "--controller", "'"+strings.Join(program, "' '")+"'")
+	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Errorf("a run that ends during a wait: %v\n%s", err, out)
 	}
 }

@@ -2,10 +2,10 @@ package callboard
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	ossignal "os/signal"
+	"slices"
 
 	"callboard/subscribe/protocol"
 )
@@ -31,11 +31,24 @@ func Main(config Config, program func(ctx context.Context, c *Client) error) {
 	if ctx.Err() != nil {
 		os.Exit(interruptedStatus)
 	}
-	if e, is := errors.AsType[*Error](err); is && e.Code == protocol.CodeEnded {
+	if isOnlyEnded(err) {
 		return
 	}
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
+}
+
+// isOnlyEnded reports whether an error wraps ended, and no other error.
+func isOnlyEnded(err error) bool {
+	switch e := err.(type) {
+	case *Error:
+		return e.Code == protocol.CodeEnded
+	case interface{ Unwrap() error }:
+		return isOnlyEnded(e.Unwrap())
+	case interface{ Unwrap() []error }:
+		return !slices.ContainsFunc(e.Unwrap(), func(one error) bool { return !isOnlyEnded(one) })
+	}
+	return false
 }

@@ -18,7 +18,7 @@ int main() try {
   for (const auto& match : client.watch("sonar.min < 0.4", {{"trigger", "rising"}, {"select", {{"near", "sonar.min"}}}})) {
     std::cout << match.robot() << ' ' << match.values().at("near") << '\n' << std::flush;
   }
-} catch (const std::exception& error) {
+} catch (const callboard::Error& error) {
   std::cerr << error.what() << '\n';
-  return 1;
+  return error.code() == "ended" ? 0 : 1;
 }

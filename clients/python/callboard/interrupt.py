@@ -1,8 +1,9 @@
 """Lets Ctrl-C, or the end of a run, end a program without a traceback."""
 
 import asyncio
+import contextlib
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from types import TracebackType
 
 from .errors import CallboardError
@@ -30,8 +31,9 @@ def _is_end_of_run(error: BaseException | None) -> bool:
 
 
 def _is_fault(error: BaseException | None) -> bool:
-    """Judges the error during whose cleanup a call has raised ended."""
-    return isinstance(error, Exception) and not _is_end_of_run(error)
+    """Judges the error in whose handler a call has raised ended. A program handles the outcomes of its waits as a matter of course."""
+    is_outcome = isinstance(error, CallboardError) and error.code in ("blind", "interrupted", "lost", "timeout")
+    return isinstance(error, Exception) and not is_outcome and not _is_end_of_run(error)
 
 
 def silence_interrupt(error: BaseException | None) -> None:
@@ -39,6 +41,22 @@ def silence_interrupt(error: BaseException | None) -> None:
 
     The program can still catch KeyboardInterrupt, and otherwise dies of the signal. `python -X dev` keeps the traceback.
     """
-    is_interrupt = isinstance(error, KeyboardInterrupt | asyncio.CancelledError) or _is_end_of_run(error)
-    if is_interrupt and not sys.flags.dev_mode and not isinstance(sys.excepthook, _QuietHook):
+    is_interrupt = isinstance(error, KeyboardInterrupt | asyncio.CancelledError)
+    if is_interrupt and not sys.flags.dev_mode:
+        _install_hook()
+
+
+@contextlib.contextmanager
+def ending_quietly() -> Iterator[None]:
+    """Encloses a call that can raise ended."""
+    try:
+        yield
+    except CallboardError as error:
+        if error.code == "ended":
+            _install_hook()
+        raise
+
+
+def _install_hook() -> None:
+    if not isinstance(sys.excepthook, _QuietHook):
         sys.excepthook = _QuietHook(sys.excepthook)

@@ -6,6 +6,7 @@ from collections.abc import Callable
 from dataclasses import dataclass
 
 from .errors import CallboardError
+from .interrupt import ending_quietly
 from .messages import Message, check_size
 from .queue import Queue
 
@@ -56,7 +57,7 @@ class Polls:
         answer: asyncio.Future[object] = asyncio.get_running_loop().create_future()
         id = self._add(_Poll(message, answer, deadline))
         try:
-            with self._queue.using_reserve():
+            with self._queue.using_reserve(), ending_quietly():
                 return await answer
         finally:
             self._remove(id)

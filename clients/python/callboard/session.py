@@ -14,6 +14,7 @@ from .errors import CallboardError, unavailable
 from .events import PREVIOUS_SESSION, Attached, Blind, BlindCause, Event, Failure, Fault, Gap, Goal, Interrupted, Notification, Resubscribed, Robot, State, Stepped, Subscribed
 from .eviction import group_of
 from .identity import Identity
+from .interrupt import ending_quietly
 from .lateness import Lateness
 from .latest import Latest
 from .lease import Lease
@@ -274,7 +275,7 @@ class Session:
 
     async def request(self, message: Message) -> Any:
         """Sends a command or list once attached, and returns its reply's result."""
-        with self._queue.using_reserve():
+        with self._queue.using_reserve(), ending_quietly():
             if message.get("key"):
                 result = await self.tasks.ask(message, message.get("ttl"))
             else:

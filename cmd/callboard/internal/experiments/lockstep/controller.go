@@ -430,11 +430,10 @@ func (c *Controller) exited() error {
 	if state.Success() && (c.stepped.Done || mayLeaveEarly) {
 		return nil
 	}
-	if c.refusals.hasRaisedEnded() && hasExitedByEnded(state.ExitCode(), c.process.stop()) {
-		return nil
-	}
 	message := "the controller " + ending(state)
 	switch {
+	case c.refusals.hasRaisedEnded():
+		message += " after the last step; a program that catches the error ended must exit with status 0"
 	case c.stepped.Done:
 		message += " after the last step"
 	case c.stepper != nil || c.now > 0 || c.waiters.hasAny:

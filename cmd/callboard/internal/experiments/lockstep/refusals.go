@@ -58,7 +58,7 @@ func (r *refusals) add(code protocol.Code, message string) {
 	}
 }
 
-// hasRaisedEnded reports whether the controller may have exited by the error ended.
+// hasRaisedEnded reports whether a call of the controller has raised ended.
 func (r *refusals) hasRaisedEnded() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()

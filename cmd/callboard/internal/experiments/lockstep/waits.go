@@ -5,7 +5,6 @@ import (
 	"math"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"callboard/bridge/drive/leases"
@@ -186,15 +185,4 @@ func (w world) TakeEnded() (ended []leases.Velocity) {
 		}
 	}
 	return ended
-}
-
-// hasExitedByEnded reports whether a controller's last message is the error ended, and it has then exited as
-// a program does that reports an error. For an uncaught one, the libraries exit with status 0 where they can.
-func hasExitedByEnded(status int, stderr string) bool {
-	const failed, panicked = 1, 2
-	messages, _, _ := strings.Cut(stderr, "\n\ngoroutine ")                       // the stack of a panic
-	messages = strings.TrimSuffix(strings.TrimSpace(messages), "\nexit status 1") // from go run
-	lastLine := messages[strings.LastIndexByte(messages, '\n')+1:]
-	followsAnotherError := strings.Count(stderr, "Traceback (most recent call last)") > 1
-	return (status == failed || status == panicked) && strings.Contains(lastLine, protocol.ProblemOf(waits.ErrEnded).Message) && !followsAnotherError
 }

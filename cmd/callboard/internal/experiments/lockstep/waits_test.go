@@ -89,25 +89,17 @@ var scripts = map[string]func(s script){
 		printCode(s.Velocity(s.ctx, "r0", callboard.Velocity{Forward: 1}))
 		printCode(s.Stop(s.ctx, "r0"))
 	},
-	"uncaught": func(s script) { must(0, s.Sleep(s.ctx, "r0", time.Minute)) },
-	"chained-crash": func(s script) {
-		err := s.Sleep(s.ctx, "r0", time.Minute)
-		fmt.Fprintf(os.Stderr, "%[1]s\n%[2]v\n%[1]s\nAssertionError\n", "Traceback (most recent call last):", err)
-		os.Exit(1)
+	"uncaught": func(script) {
+		callboard.Main(callboard.Config{}, func(ctx context.Context, c *callboard.Client) error {
+			return fmt.Errorf("sleeping: %w", c.Sleep(ctx, "r0", time.Minute))
+		})
 	},
-	"reported": func(s script) { log.Fatal(s.Sleep(s.ctx, "r0", time.Minute)) },
-	"reported-crash": func(s script) {
-		log.Print(s.Sleep(s.ctx, "r0", time.Minute))
-		log.Fatal("the results cannot be written")
+	"joined-crash": func(script) {
+		callboard.Main(callboard.Config{}, func(ctx context.Context, c *callboard.Client) error {
+			return errors.Join(c.Sleep(ctx, "r0", time.Minute), errors.New("the goal was not reached"))
+		})
 	},
-	"reported-kill": func(s script) {
-		log.Print(s.Sleep(s.ctx, "r0", time.Minute))
-		must(0, must(os.FindProcess(os.Getpid())).Kill())
-	},
-	"late-crash": func(s script) {
-		printCode(s.Sleep(s.ctx, "r0", time.Minute))
-		os.Exit(1)
-	},
+	"late-crash": func(s script) { log.Fatal(s.Sleep(s.ctx, "r0", time.Minute)) },
 	"repeat": func(s script) {
 		for range 4 {
 			must(s.WaitUntil(s.ctx, callboard.Wait{Condition: "position.x < 1", Robot: "r0"}))
@@ -208,8 +200,7 @@ func TestTasksShareARun(t *testing.T) {
 
 func TestOnlyEndedIsNoCrash(t *testing.T) {
 	for name, want := range map[string]string{
-		"uncaught": "<nil>", "reported": "<nil>", "crash": "status 1 at 1 s", "late-crash": "status 1 after the last step",
-		"chained-crash": "status 1 after the last step", "reported-crash": "status 1 after the last step", "reported-kill": "after the last step",
+		"uncaught": "<nil>", "crash": "status 1 at 1 s", "late-crash": "must exit with status 0", "joined-crash": "status 1 after the last step",
 	} {
 		if _, err := runScript(t, name); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%s: the error is %v; expected %s", name, err, want)
