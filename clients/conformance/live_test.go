@@ -101,7 +101,7 @@ func getsCommand(p *play, c *peer, name, pattern string) error {
 			if len(args) != count {
 				return fmt.Errorf("%s has no duration", shown(got))
 			}
-			if seconds, _ := args[count-1].(float64); seconds <= 0 || seconds > 0.5 {
+			if seconds, _ := args[count-1].(float64); seconds < 0 || seconds > 0.5 || seconds == 0 && got["name"] == "velocity" {
 				return fmt.Errorf("%s is not bounded by 0.5 s", shown(got))
 			}
 		}

@@ -2,6 +2,7 @@ package driving
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"math"
 	"strings"
@@ -10,11 +11,13 @@ import (
 	"time"
 
 	callboard "callboard/clients/go"
+	"callboard/internal/testing/memnet"
 	"callboard/internal/testing/rig"
 	"callboard/player"
 	"callboard/player/iface"
 	"callboard/player/server"
 	"callboard/sim/simdriver"
+	"callboard/subscribe/protocol"
 )
 
 // inSimulator runs a test with a program at a broker that reads the built-in simulator.
