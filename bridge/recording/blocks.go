@@ -25,10 +25,11 @@ type BlockOptions struct {
 	// Choose says what to make of an interface's messages; nil: all are Whole.
 	// It is called from several goroutines.
 	Choose func(player.Interface) Choice
-	// Topics, ForeignTopics and SkipFrames are as in Options.
+	// These are as in Options.
 	Topics        func(*player.Topic) bool
 	ForeignTopics bool
 	SkipFrames    bool
+	Skips         Skips
 }
 
 // Blocks reads a run as Reader does, by blocks, so that several processors can
@@ -53,7 +54,6 @@ type Blocks struct {
 	mcap   *mcapSource
 	at     atomic.Int64 // of an MCAP file: byte that was read up to
 	err    error        // see Err
-	trial  *trialFilter // nil: all records are given
 }
 
 // Block is a part of a run. What Records returns of it is valid until it is
@@ -72,16 +72,9 @@ func (f *File) Blocks(o BlockOptions) (*Blocks, error) {
 		o.Choose = func(player.Interface) Choice { return Whole }
 	}
 	b := &Blocks{choose: o.Choose, line: 1, read: readCounter{r: f.raw()}}
-	if f.trial != nil { // each message may show a restart
-		b.trial = f.trial.clone()
-		o.Topics = b.trial.withClock(o.Topics)
-		b.choose = func(i player.Interface) Choice { return min(o.Choose(i), HeaderOnly) }
-	}
 	var err error
 	if f.format == Bag {
-		bagOptions := o
-		bagOptions.Choose = b.choose
-		b.bag, err = newBagBlockSource(f.bag, bagOptions)
+		b.bag, err = newBagBlockSource(f.bag, o)
 		return b, err
 	}
 	if f.format == CARMEN {
@@ -89,7 +82,7 @@ func (f *File) Blocks(o BlockOptions) (*Blocks, error) {
 		return b, err
 	}
 	if f.format == MCAP {
-		b.mcap, err = newMCAPSource(f, Options{})
+		b.mcap, err = newMCAPSource(f, Options{Skips: o.Skips})
 		return b, err
 	}
 	if b.source, err = foreseen(f, Options{}); err != nil {
@@ -189,9 +182,6 @@ func (k *Block) Size() int {
 // but for what it points to, or a Problem. Blocks must come in the order in
 // which Next filled them.
 func (b *Blocks) Records(k *Block, give func(*Record, *problem.Problem)) {
-	if b.trial != nil {
-		give = b.trial.filtering(give)
-	}
 	if k.bag != nil {
 		k.bag.each(give)
 		return

@@ -19,12 +19,11 @@ type Damage struct {
 }
 
 // Damage reads the whole recording and measures what it lacks for a reader with Options.Topics.
-// The damage of one trial is that of its whole file.
 func (f *File) Damage(topics func(*player.Topic) bool) (Damage, error) {
 	if f.format == Bag {
 		return f.bag.Damage(topics)
 	}
-	damage, err := f.Whole().damageWithin()
+	damage, err := f.damageWithin()
 	if missing := f.MissingPart(); missing != nil {
 		damage.First = missing
 		damage.Unknown = true

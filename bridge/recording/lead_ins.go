@@ -14,12 +14,14 @@ const restTolerance = 0.0015
 const maxOdometryLag = 2
 
 // leadIns finds the epochs that only wait for a first reset: no reset has opened them, one ends
-// them, and odometry shows that their robots are at rest. They belong to no trial.
+// them, and odometry shows that their robots are at rest. It also finds the worlds whose robots
+// were moving when the recording began.
 type leadIns struct {
 	resets      resetMarks
 	hasMotion   map[epochOf]bool
-	hasOdometry map[string]bool // by world; without it, nothing shows that its robots are at rest
-	hasBase     map[string]bool // by robot: it has odometry in some epoch
+	beganAt     map[string]float64 // s, by world: the stamp of its first odometry
+	wasUnderway map[string]bool    // by world
+	hasBase     map[string]bool    // by robot: it has odometry in some epoch
 	rests       map[place]rest
 	lags        map[epochOf]map[string]odometryLag // by robot
 }
@@ -36,12 +38,12 @@ type odometryLag struct{ since, longest float64 }
 
 func newLeadIns(resets resetMarks) *leadIns {
 	return &leadIns{
-		resets: resets, hasMotion: map[epochOf]bool{}, hasOdometry: map[string]bool{}, hasBase: map[string]bool{},
+		resets: resets, hasMotion: map[epochOf]bool{}, beganAt: map[string]float64{}, wasUnderway: map[string]bool{}, hasBase: map[string]bool{},
 		rests: map[place]rest{}, lags: map[epochOf]map[string]odometryLag{},
 	}
 }
 
-// isOdometry is an Options.Want for the payloads that leadIns needs.
+// isOdometry is an Options.Want for the payloads that an index needs.
 func isOdometry(d *player.Device, _ uint8) bool {
 	return d.Interf == player.InterfacePosition2D || d.Interf == player.InterfacePosition3D
 }
@@ -49,16 +51,21 @@ func isOdometry(d *player.Device, _ uint8) bool {
 // odometry is a reading of a base.
 type odometry struct {
 	pose      [4]float64 // x, y, z and yaw
-	isDriven  bool       // a simulator reports the commanded velocity, also against a wall
+	speed     float64    // m/s; a simulator reports the commanded velocity, also against a wall
+	isTurning bool
 	isStalled bool
 }
+
+func (o odometry) isDriven() bool { return o.speed != 0 || o.isTurning }
 
 func odometryOf(rec *Record) (odometry, bool) {
 	switch p := rec.Payload.(type) {
 	case *iface.Position2DData:
-		return odometry{[...]float64{p.Pos.Px, p.Pos.Py, 0, p.Pos.Pa}, p.Vel != iface.Pose2D{}, p.Stall != 0}, true
+		return odometry{[...]float64{p.Pos.Px, p.Pos.Py, 0, p.Pos.Pa}, math.Hypot(p.Vel.Px, p.Vel.Py), p.Vel.Pa != 0, p.Stall != 0}, true
 	case *iface.Position3DData:
-		return odometry{[...]float64{p.Pos.Px, p.Pos.Py, p.Pos.Pz, p.Pos.Pyaw}, p.Vel != iface.Pose3D{}, p.Stall != 0}, true
+		speed := math.Hypot(math.Hypot(p.Vel.Px, p.Vel.Py), p.Vel.Pz)
+		isTurning := p.Vel.Pyaw != 0 || p.Vel.Proll != 0 || p.Vel.Ppitch != 0
+		return odometry{[...]float64{p.Pos.Px, p.Pos.Py, p.Pos.Pz, p.Pos.Pyaw}, speed, isTurning, p.Stall != 0}, true
 	}
 	return odometry{}, false
 }
@@ -72,10 +79,17 @@ func (l *leadIns) take(rec *Record, epoch epochOf) {
 	if !isFromBase {
 		return
 	}
-	l.hasOdometry[epoch.world] = true
+	beganAt, hasBegun := l.beganAt[epoch.world]
+	if !hasBegun {
+		beganAt = rec.Header.Timestamp
+		l.beganAt[epoch.world] = beganAt
+	}
 	l.hasBase[rec.Robot] = true
 	at := place{rec.Robot, rec.Header.Addr}
 	before, isKnown := l.rests[at]
+	if !isKnown && now.isDriven() && epoch.number == 0 && rec.Header.Timestamp <= beganAt+maxOdometryLag {
+		l.wasUnderway[epoch.world] = true
+	}
 	if !isKnown || before.epoch != epoch {
 		before = rest{epoch, now.pose, now.isStalled}
 	}
@@ -93,7 +107,7 @@ func (r rest) isEndedBy(now odometry) bool {
 			return true
 		}
 	}
-	return now.isDriven || now.isStalled && !r.wasStalled
+	return now.isDriven() || now.isStalled && !r.wasStalled
 }
 
 func (l *leadIns) followLag(rec *Record, epoch epochOf, isFromBase bool) {
@@ -116,5 +130,6 @@ func (l *leadIns) has(epoch epochOf) bool {
 		}
 	}
 	endsByReset := l.resets[epochOf{epoch.world, epoch.number + 1}].isByReset
-	return endsByReset && !l.resets[epoch].isByReset && l.hasOdometry[epoch.world] && !l.hasMotion[epoch]
+	_, hasOdometry := l.beganAt[epoch.world] // without it, nothing shows that its robots are at rest
+	return endsByReset && !l.resets[epoch].isByReset && hasOdometry && !l.hasMotion[epoch]
 }

@@ -51,12 +51,14 @@ type MCAPWriter struct {
 
 	descriptions map[place][]byte // the latest of each device
 	part         Part
+	index        *writtenIndex
 }
 
 // stream is a channel and the number of its next message.
 type stream struct {
-	id       uint16
-	sequence uint32
+	id        uint16
+	sequence  uint32
+	isIndexed bool
 }
 
 // deviceChannels are the channels of one device.
@@ -80,7 +82,7 @@ func NewMCAPWriter(c MCAPConfig) (*MCAPWriter, error) {
 	if err != nil {
 		return nil, err
 	}
-	w := &MCAPWriter{out: out, plain: c.Plain, channels: map[place]*deviceChannels{}, schemas: map[string]uint16{}, shared: map[string]*stream{}, robots: drawnRobots{}, descriptions: map[place][]byte{}}
+	w := &MCAPWriter{out: out, plain: c.Plain, channels: map[place]*deviceChannels{}, schemas: map[string]uint16{}, shared: map[string]*stream{}, robots: drawnRobots{}, descriptions: map[place][]byte{}, index: newWrittenIndex()}
 	if err := c.World.attach(out, c.Now()); err != nil {
 		return nil, err
 	}
@@ -91,7 +93,7 @@ func NewMCAPWriter(c MCAPConfig) (*MCAPWriter, error) {
 	if w.message, err = out.AddSchema(mcap.Schema{Name: MessageSchema, Encoding: "protobuf", Data: descriptor()}); err != nil {
 		return nil, err
 	}
-	w.events, err = w.stream(mcap.Channel{Topic: eventTopic, SchemaID: event, Encoding: "json", Group: groupRun})
+	w.events, err = w.indexedStream(mcap.Channel{Topic: eventTopic, SchemaID: event, Encoding: "json", Group: groupRun}, eventSchema)
 	return w, err
 }
 
@@ -103,6 +105,16 @@ const eventJSONSchema = `{"type":"object","title":"callboard.Event","description
 func (w *MCAPWriter) stream(c mcap.Channel) (*stream, error) {
 	id, err := w.out.AddChannel(c)
 	return &stream{id: id}, err
+}
+
+// indexedStream is stream for a channel whose messages a Reader returns. It takes the name of its schema.
+func (w *MCAPWriter) indexedStream(c mcap.Channel, schema string) (*stream, error) {
+	s, err := w.stream(c)
+	if err == nil {
+		w.index.addChannel(s.id, &c, schema)
+		s.isIndexed = true
+	}
+	return s, err
 }
 
 // Write writes a record; see Writer.
@@ -186,7 +198,13 @@ func (w *MCAPWriter) schema(name, text string) (uint16, error) {
 // put writes a message to a stream.
 func (w *MCAPWriter) put(s *stream, log, published uint64, data []byte) error {
 	s.sequence++
-	return w.out.Write(mcap.Message{ChannelID: s.id, Sequence: s.sequence, LogTime: log, PublishTime: published, Data: data})
+	m := mcap.Message{ChannelID: s.id, Sequence: s.sequence, LogTime: log, PublishTime: published, Data: data}
+	chunk := len(w.out.ChunkOffsets(groupRun))
+	err := w.out.Write(m)
+	if err == nil && s.isIndexed {
+		w.index.add(m, chunk)
+	}
+	return err
 }
 
 // nanoseconds is a time of Player's, as far as MCAP can tell it: the message
@@ -205,10 +223,10 @@ func (w *MCAPWriter) of(rec *Record) (*deviceChannels, error) {
 	if c := w.channels[at]; c != nil {
 		return c, nil
 	}
-	s, err := w.stream(mcap.Channel{
+	s, err := w.indexedStream(mcap.Channel{
 		Topic: topic(rec) + "/player", SchemaID: w.message, Encoding: "protobuf", Group: groupRun,
 		Metadata: map[string]string{"robot": rec.Robot, "device": at.addr.String(), versionKey: strconv.Itoa(formatVersion), descriptionKey: string(w.descriptions[at])},
-	})
+	}, MessageSchema)
 	if err != nil {
 		return nil, &Unwritable{rec.Header, err.Error()}
 	}
@@ -234,6 +252,12 @@ func (w *MCAPWriter) Close() error {
 		if err := w.writeDescription("part", partMetadata, w.part); err != nil {
 			return err
 		}
+	}
+	if err := w.out.Flush(); err != nil {
+		return err
+	}
+	if err := w.index.writeTo(w.out); err != nil {
+		return err
 	}
 	return w.out.Close()
 }

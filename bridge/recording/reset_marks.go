@@ -1,7 +1,5 @@
 package recording
 
-import "cmp"
-
 // resetMarks has what the marks of a recording say about each epoch.
 type resetMarks map[epochOf]resetMark
 
@@ -11,22 +9,9 @@ type resetMark struct {
 }
 
 // take takes the latest epoch of a world.
-func (m resetMarks) take(world string, latest worldEpoch) {
+func (m resetMarks) take(world string, latest *worldEpoch) {
 	epoch := epochOf{world, latest.number}
-	if known := m[epoch]; latest.mark != 0 && known.number == 0 {
+	if latest.mark != 0 && m[epoch].number == 0 {
 		m[epoch] = resetMark{latest.isByReset, latest.mark}
 	}
-}
-
-// liveNumbers returns the Annotation.Trial of each world in a trial.
-func (m resetMarks) liveNumbers(table trialTable, trial int) map[string]uint32 {
-	numbers := map[string]uint32{}
-	for world, trials := range table {
-		for epoch := range trials {
-			if trials[epoch] == trial {
-				numbers[world] = cmp.Or(numbers[world], m[epochOf{world, epoch}].number)
-			}
-		}
-	}
-	return numbers
 }

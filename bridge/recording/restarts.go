@@ -16,12 +16,21 @@ const maxStraggling = 2
 // reset, or its clock starts again. A device with a new mark, which is its Annotation.Trial, opens an
 // epoch. So does one whose clock starts again, but that is no trial if the rest of its world goes on.
 type restarts struct {
-	worlds     map[string]worldEpoch
-	devices    map[place]deviceEpoch
+	worlds     map[string]*worldEpoch
+	devices    map[place]*deviceEpoch
 	downs      map[string]int // counts the ends of sessions, by robot
 	minStep    float64        // s that a clock must run back to start again
 	clockTopic string         // the only topic that can show a restart; see BagReader.ClockTopic
 }
+
+// epochOf identifies an epoch.
+type epochOf struct {
+	world  string
+	number int
+}
+
+// isBetweenTrials reports whether a record is a message from during a reset. A gateway passes those on.
+func (r *Record) isBetweenTrials() bool { return r.Kind == Data && r.Device.Annotation.Resetting }
 
 // worldEpoch is the latest epoch of a world.
 type worldEpoch struct {
@@ -59,7 +68,7 @@ type deviceEpoch struct {
 }
 
 func newRestarts(f *File) restarts {
-	r := restarts{worlds: map[string]worldEpoch{}, devices: map[place]deviceEpoch{}, downs: map[string]int{}}
+	r := restarts{worlds: map[string]*worldEpoch{}, devices: map[place]*deviceEpoch{}, downs: map[string]int{}}
 	if f.bag != nil {
 		r.clockTopic = f.bag.ClockTopic()
 	}
@@ -71,7 +80,13 @@ func newRestarts(f *File) restarts {
 
 func (r restarts) clone() restarts {
 	r.worlds = maps.Clone(r.worlds)
+	for name, world := range r.worlds {
+		r.worlds[name] = new(*world)
+	}
 	r.devices = maps.Clone(r.devices)
+	for at, d := range r.devices {
+		r.devices[at] = new(*d)
+	}
 	r.downs = maps.Clone(r.downs)
 	return r
 }
@@ -92,6 +107,10 @@ func (r restarts) showsClock(rec *Record) bool {
 // only continues the one before it.
 func (r restarts) take(rec *Record) (epoch int, isRefuted bool) {
 	world := r.worlds[rec.World]
+	if world == nil {
+		world = &worldEpoch{}
+		r.worlds[rec.World] = world
+	}
 	if rec.Kind == Down {
 		r.downs[rec.Robot]++
 	}
@@ -99,29 +118,31 @@ func (r restarts) take(rec *Record) (epoch int, isRefuted bool) {
 		return world.number, false
 	}
 	at := place{rec.Robot, rec.Header.Addr}
-	d, isKnown := r.devices[at]
 	mark := rec.Device.Annotation.Trial
-	if isKnown {
+	d := r.devices[at]
+	if d == nil {
+		d = &deviceEpoch{}
+		r.devices[at] = d
+	} else {
 		world.takeMark(d.mark, mark, rec.Header.Timestamp)
 	}
 	epoch = world.number
 	if r.showsClock(rec) {
-		isRefuted = r.takeStamp(rec, &world, &d)
+		isRefuted = r.takeStamp(rec, world, d)
 		epoch = d.number
 	}
 	d.mark = mark
-	r.devices[at] = d
-	r.worlds[rec.World] = world
 	return epoch, isRefuted
 }
 
 // takeStamp moves a device to the epoch of its message, which may be a new one.
 func (r restarts) takeStamp(rec *Record, world *worldEpoch, d *deviceEpoch) (isRefuted bool) {
 	stamp := rec.Header.Timestamp
+	downs := r.downs[rec.Robot]
 	_, runsBack := d.stamps.Take(stamp)
 	runsBack = runsBack && (r.minStep == 0 || d.latest-stamp > r.minStep)
 	// A small step back within a session is a correction of the clock.
-	startsAgain := runsBack && (stamp <= d.latest/2 || stamp <= d.first || d.downs != r.downs[rec.Robot])
+	startsAgain := runsBack && (stamp <= d.latest/2 || stamp <= d.first || d.downs != downs)
 	fitsNewClock := math.Abs(stamp-world.clock) < stamp-d.latest
 	isBehind := d.number < world.number
 	switch {
@@ -145,7 +166,7 @@ func (r restarts) takeStamp(rec *Record, world *worldEpoch, d *deviceEpoch) (isR
 	}
 	d.hasClock = true
 	d.latest = stamp
-	d.downs = r.downs[rec.Robot]
+	d.downs = downs
 	if d.number == world.number {
 		world.clock = max(world.clock, stamp)
 	}

@@ -38,6 +38,7 @@ func JoinParts(files ...*File) {
 	for _, f := range files {
 		if f.format == Log || f.format == MCAP {
 			f.rotation = f.readRotation()
+			f.indexes = indexCache{}
 			all = append(all, f.rotation)
 		}
 	}
@@ -57,6 +58,21 @@ func JoinParts(files ...*File) {
 			r.missing = missing
 		}
 	}
+}
+
+// parts returns the files that JoinParts has linked with this one, in their order. An empty last part stands alone.
+func (f *File) parts() (all []*File) {
+	if f.rotation == nil || f.IsEmptyLastPart() {
+		return []*File{f}
+	}
+	first := f.rotation
+	for first.previous != nil {
+		first = first.previous
+	}
+	for r := first; r != nil && !r.file.IsEmptyLastPart(); r = r.next {
+		all = append(all, r.file)
+	}
+	return all
 }
 
 // Follows reports whether JoinParts has found the file to be the part after another.

@@ -13,18 +13,9 @@ const maxResetPause = 12
 // The time between two of the world's own trials counts against neither, unless it is too long for
 // the reset in it. Then the excess counts against both, because nothing shows when the reset was.
 type Margins struct {
-	Before      float64 // from the start of the recording to the world's first trial, or such an excess
-	After       float64 // from the world's last trial to the end of the recording, or such an excess
-	HasRestarts bool    // the world has other trials, or a lead-in
-}
-
-// Margins returns those of a world in the trial that f is a view of. It reports false for other files and worlds.
-func (f *File) Margins(world string) (Margins, bool) {
-	if f.trial == nil {
-		return Margins{}, false
-	}
-	margins, ok := f.trial.margins[world]
-	return margins, ok
+	Before      float64 `json:"before,omitzero"`   // from the start of the recording to the world's first trial, or such an excess
+	After       float64 `json:"after,omitzero"`    // from the world's last trial to the end of the recording, or such an excess
+	HasRestarts bool    `json:"restarts,omitzero"` // the world has other segments
 }
 
 // instant is the time of a message, in s, on four clocks.
@@ -117,36 +108,30 @@ func (r *Record) Arrival() (float64, bool) {
 // timestamp in place of an unknown one.
 func IsArrival(logged, stamp float64) bool { return !(math.Abs(logged-stamp) < 2e-6) }
 
-// marginsIn returns the margins of the worlds in a trial.
-func (g *trialGaps) marginsIn(table trialTable, trial int) map[string]Margins {
-	all := map[string]Margins{}
-	for world, trials := range table {
-		var own *extent
-		for epoch := range trials {
-			if trials[epoch] == trial {
-				own = own.including(g.epochs[epochOf{world, epoch}])
-			}
-		}
-		if own == nil {
+// setMargins gives each segment of a world its margins. It takes the segment of each epoch.
+func (g *trialGaps) setMargins(world string, segments []*Segment) {
+	extents := map[*Segment]*extent{}
+	for epoch, s := range segments {
+		extents[s] = extents[s].including(g.epochs[epochOf{world, epoch}])
+	}
+	first, last := segments[0], segments[len(segments)-1]
+	for epoch, s := range segments {
+		own := extents[s]
+		if own == nil || s.Kind == AtRest {
 			continue
 		}
-		lastTrial := trials[len(trials)-1]
-		margins := Margins{HasRestarts: lastTrial != trials[0]}
-		if trial == trials[0] {
+		margins := s.Margins[world]
+		margins.HasRestarts = first != last
+		if epoch == 0 {
 			margins.Before = own.secondsBetween(g.whole.first, own.first)
 		}
-		if trial == lastTrial {
-			margins.After = own.secondsBetween(own.last, g.whole.last)
+		if epoch == len(segments)-1 {
+			margins.After += own.secondsBetween(own.last, g.whole.last)
 		}
-		for epoch := range trials {
-			if trials[epoch] == trial {
-				margins.Before += g.outageBefore(epochOf{world, epoch})
-				margins.After += g.outageBefore(epochOf{world, epoch + 1})
-			}
-		}
-		all[world] = margins
+		margins.Before += g.outageBefore(epochOf{world, epoch})
+		margins.After += g.outageBefore(epochOf{world, epoch + 1})
+		s.Margins[world] = margins
 	}
-	return all
 }
 
 // outageBefore returns the seconds without a message that the reset which opened an epoch does not explain.
@@ -179,24 +164,20 @@ func (e *extent) secondsBetween(from, to instant) float64 {
 	return (to.inRun - from.inRun) * speed
 }
 
-// unansweredIn returns a NoAnswer for each robot that has no Up at all, or answers only in a later trial.
-func (g *trialGaps) unansweredIn(table trialTable, trial int) (records []Record) {
+// absencesIn returns a NoAnswer for each robot that has no Up at all, or answers only in a later
+// trial. It adds the UnconfirmedEnd of each robot whose world's readings stop in an earlier trial.
+func (g *trialGaps) absencesIn(trial int, x *Index) (all []absence) {
 	for _, rec := range g.unanswered {
 		_, hasAnswered := g.sessions[rec.Robot]
 		first, hasData := g.firstData[rec.Robot]
-		if !hasAnswered || hasData && trial < table.trialFrom(first.world, first.number) {
-			records = append(records, rec)
+		if !hasAnswered || hasData && trial < x.segmentOf(first).Trial {
+			all = append(all, absenceOf(rec))
 		}
 	}
-	return records
-}
-
-// cutShortBefore returns the UnconfirmedEnd of each robot whose world's readings stop in an earlier trial.
-func (g *trialGaps) cutShortBefore(table trialTable, trial int) (records []Record) {
 	for _, rec := range g.cutShort {
-		if trial > table.trialOf(rec.World, math.MaxInt) {
-			records = append(records, rec)
+		if trial > x.segmentOf(epochOf{rec.World, math.MaxInt}).Trial {
+			all = append(all, absenceOf(rec))
 		}
 	}
-	return records
+	return all
 }

@@ -22,6 +22,7 @@ type Summary struct {
 	Chunks      []ChunkIndex
 	Attachments []AttachmentIndex
 	Metadata    []MetadataIndex
+	Layout      uint32 // see Seal
 
 	name  string
 	r     io.ReaderAt
@@ -88,6 +89,7 @@ func (s *Summary) parse(b []byte, start uint64) error {
 			s.Statistics = c.statistics()
 		case opChunkIndex:
 			s.Chunks = append(s.Chunks, c.chunkIndex())
+			s.Layout = crc32.Update(s.Layout, crc32.IEEETable, left[:recordHead+n])
 		case opAttachmentIndex:
 			s.Attachments = append(s.Attachments, c.attachmentIndex())
 		case opMetadataIndex:

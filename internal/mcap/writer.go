@@ -48,6 +48,7 @@ type Writer struct {
 	told      []bool   // the channel stands in a chunk
 	toldThere []bool   // the schema does, by ID - 1
 	chunks    [groups]chunk
+	offsets   [groups][]int64 // of the chunks that are written
 	stats     Statistics
 	index     []byte // the chunk index records
 	attached  []AttachmentIndex
@@ -154,7 +155,7 @@ func (w *Writer) Write(m Message) error {
 	c.add(&m)
 	w.counts[m.ChannelID]++
 	if len(c.records) >= w.size {
-		return w.end(c)
+		return w.end(channel.Group)
 	}
 	return nil
 }
@@ -171,7 +172,8 @@ func (w *Writer) tell(c *chunk, channel *Channel) {
 }
 
 // end writes a chunk.
-func (w *Writer) end(c *chunk) error {
+func (w *Writer) end(group int) error {
+	c := &w.chunks[group]
 	if len(c.records) == 0 {
 		return nil
 	}
@@ -187,6 +189,7 @@ func (w *Writer) end(c *chunk) error {
 		w.stats.EndTime = max(w.stats.EndTime, c.end)
 		w.stats.Messages += uint64(c.messages)
 	}
+	w.offsets[group] = append(w.offsets[group], int64(x.Offset))
 	w.index = x.appendTo(w.index)
 	w.stats.Chunks++
 	w.unpacked += x.UncompressedSize
@@ -197,7 +200,7 @@ func (w *Writer) end(c *chunk) error {
 // Flush writes all chunks as they are, so that a crash takes nothing of them.
 func (w *Writer) Flush() error {
 	for i := range w.chunks {
-		if err := w.end(&w.chunks[i]); err != nil {
+		if err := w.end(i); err != nil {
 			return err
 		}
 	}

@@ -1,6 +1,11 @@
 package query
 
-import "math"
+import (
+	"math"
+	"slices"
+
+	"callboard/subscribe"
+)
 
 // timeRange is an interval of reading times, in s.
 type timeRange struct {
@@ -86,4 +91,23 @@ func (r *Robot) setRange(world string) {
 	if !math.IsInf(relative.to, 1) {
 		r.judged.SetCutoff(r.searched.to, relative.to-max(0, relative.from))
 	}
+}
+
+// NeedsHistory reports whether a result can depend on readings from more than a step before it.
+func (q *Query) NeedsHistory() bool {
+	var texts []string
+	for _, rule := range q.config.Rules {
+		if rule.For > 0 {
+			return true
+		}
+		texts = append(append(texts, rule.When), rule.Bounds...)
+	}
+	for _, measure := range q.config.Measures {
+		texts = append(texts, measure.Expression)
+	}
+	needsHistory := func(text string) bool {
+		p, err := q.Expression(text)
+		return err != nil || p.Operators() != nil || p.UsesProximity()
+	}
+	return slices.ContainsFunc(q.subs, (*subscribe.Subscription).Policed) || slices.ContainsFunc(texts, needsHistory)
 }

@@ -52,15 +52,15 @@ const defaultGap = time.Hour
 // Source is a recorded run.
 type Source struct {
 	File   *recording.File
-	Survey *recording.Survey // what File has; required
+	Survey *recording.Survey // what File has; required. Call JoinParts before File.Survey.
 	// Name names the run's robots: the only one is called so, several are called
 	// so with "-" and their own name. Default: as they were recorded.
 	Name string
 	// SharesTopics offers each robot of a ROS bag the topics of the others too.
 	// Default, and in a very large fleet: only its own.
 	SharesTopics bool
-
-	trials *trialPart // see AlignTrials; nil: its clocks do not restart
+	// Segment is the only part that a Stepper plays. nil: all of the file.
+	Segment *recording.Segment
 }
 
 // Point is a moment of a run: a time since its beginning, or, if Absolute, what

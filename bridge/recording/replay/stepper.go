@@ -75,7 +75,7 @@ func NewStepper(source Source) (*Stepper, error) {
 		port.infos = slices.DeleteFunc(port.infos, func(d server.DeviceInfo) bool { return d.Interf == logAddr.Interf && d.Index == logAddr.Index })
 	}
 	topics := s.source.topicsOfFeed(func(*player.Topic) bool { return true })
-	if s.reader, err = source.File.Reader(recording.Options{Topics: topics, ForeignTopics: s.source.SharesTopics}); err != nil {
+	if s.reader, err = source.File.Reader(recording.Options{Topics: topics, ForeignTopics: s.source.SharesTopics, Segment: source.Segment}); err != nil {
 		return nil, err
 	}
 	s.interval = firstInterval

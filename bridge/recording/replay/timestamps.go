@@ -6,23 +6,24 @@ import (
 	"math"
 	"slices"
 
+	"callboard/bridge/recording"
 	"callboard/internal/sorting"
 )
 
 // stretches returns the timestamps of each clock of the source.
-func (s *Source) stretches() []*stretch {
-	if s.trials != nil {
-		return s.trials.stretches
+func (s *Source) stretches() []recording.Stretch {
+	if s.hasTimeline() {
+		return s.Survey.Index().Stretches
 	}
 	first, last := s.extent()
-	all := []*stretch{{first: first, last: last}}
+	all := []recording.Stretch{{First: first, Last: last}}
 	for _, offset := range s.Survey.ClockOffsets {
-		all = append(all, &stretch{first: first + offset, last: last + offset, offset: offset})
+		all = append(all, recording.Stretch{First: first + offset, Last: last + offset, Offset: offset})
 	}
 	return all
 }
 
-func (r *Replay) stretches() (all []*stretch) {
+func (r *Replay) stretches() (all []recording.Stretch) {
 	for _, s := range r.cfg.Sources {
 		all = append(all, s.stretches()...)
 	}
@@ -30,30 +31,30 @@ func (r *Replay) stretches() (all []*stretch) {
 }
 
 func (r *Replay) hasTrials() bool {
-	return slices.ContainsFunc(r.cfg.Sources, func(s Source) bool { return s.trials != nil })
+	return slices.ContainsFunc(r.cfg.Sources, func(s Source) bool { return s.hasTimeline() })
 }
 
 // stretchesWith returns the stretches that have a timestamp: first those of the time line's own
 // clock, and then by time.
-func (r *Replay) stretchesWith(timestamp float64) []*stretch {
-	found := slices.DeleteFunc(r.stretches(), func(s *stretch) bool {
-		return !(s.first-cueRounding <= timestamp && timestamp <= s.last+cueRounding)
+func (r *Replay) stretchesWith(timestamp float64) []recording.Stretch {
+	found := slices.DeleteFunc(r.stretches(), func(s recording.Stretch) bool {
+		return !(s.First-cueRounding <= timestamp && timestamp <= s.Last+cueRounding)
 	})
-	rank := func(s *stretch) float64 {
-		if s.offset == 0 {
+	rank := func(s recording.Stretch) float64 {
+		if s.Offset == 0 {
 			return math.Inf(-1)
 		}
-		return timestamp - s.offset
+		return timestamp - s.Offset
 	}
-	sorting.SortStableFunc(found, func(a, b *stretch) int { return cmp.Compare(rank(a), rank(b)) })
+	sorting.SortStableFunc(found, func(a, b recording.Stretch) int { return cmp.Compare(rank(a), rank(b)) })
 	return found
 }
 
 // onTimeline returns the first moment of the time line that has a timestamp, from notBefore on.
 func (r *Replay) onTimeline(timestamp, notBefore float64) (at float64, isFound bool) {
 	for _, s := range r.stretchesWith(timestamp) {
-		if !r.hasTrials() || timestamp-s.offset >= notBefore-cueRounding {
-			return timestamp - s.offset, true
+		if !r.hasTrials() || timestamp-s.Offset >= notBefore-cueRounding {
+			return timestamp - s.Offset, true
 		}
 	}
 	return timestamp, false
@@ -68,8 +69,8 @@ func (r *Replay) placeBounds() error {
 		if !isFound && r.hasTrials() {
 			at = math.Inf(1)
 			for _, s := range r.stretches() {
-				if s.first > from.Seconds {
-					at = min(at, s.first-s.offset)
+				if s.First > from.Seconds {
+					at = min(at, s.First-s.Offset)
 				}
 			}
 		}
@@ -84,8 +85,8 @@ func (r *Replay) placeBounds() error {
 	if !isFound && r.hasTrials() {
 		at = math.Inf(-1)
 		for _, s := range r.stretches() {
-			if s.last < to.Seconds {
-				at = max(at, s.last-s.offset)
+			if s.Last < to.Seconds {
+				at = max(at, s.Last-s.Offset)
 			}
 		}
 		if at < start && !math.IsInf(start, 1) {
@@ -105,8 +106,8 @@ type Occurrence struct {
 // Occurrences returns the first occurrence of a timestamp in each trial that has it.
 func (r *Replay) Occurrences(timestamp float64) (all []Occurrence) {
 	for _, s := range r.stretchesWith(timestamp) {
-		if !slices.ContainsFunc(all, func(o Occurrence) bool { return o.Trial == s.trial+1 }) {
-			all = append(all, Occurrence{Trial: s.trial + 1, Offset: max(0, timestamp-s.offset-r.first)})
+		if !slices.ContainsFunc(all, func(o Occurrence) bool { return o.Trial == s.Trial+1 }) {
+			all = append(all, Occurrence{Trial: s.Trial + 1, Offset: max(0, timestamp-s.Offset-r.first)})
 		}
 	}
 	return all

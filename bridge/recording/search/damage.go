@@ -1,7 +1,6 @@
 package search
 
 import (
-	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -22,24 +21,19 @@ type runDamage struct {
 	refusals         []string // describe the files that need --allow-damaged
 }
 
-// measuredDamage spares the copies of a Result from reading the files again.
-type measuredDamage struct {
-	sources []*recording.File
-	damage  runDamage
+// damageCache spares the results of a Search from reading a file again.
+type damageCache struct {
+	topics func(*player.Topic) bool // that were read
+	byFile map[*recording.File]recording.Damage
 }
 
-func (result *Result) damageOf(sources []Source) (runDamage, error) {
-	var files []*recording.File
-	for _, source := range sources {
-		files = append(files, source.File)
+func (c *damageCache) of(f *recording.File) (recording.Damage, error) {
+	if known, isKnown := c.byFile[f]; isKnown {
+		return known, nil
 	}
-	known := cmp.Or(result.damage, &measuredDamage{})
-	if slices.Equal(known.sources, files) {
-		return known.damage, nil
-	}
-	damage, err := measureDamage(sources, result.topics)
+	damage, err := f.Damage(c.topics)
 	if err == nil {
-		*known = measuredDamage{sources: files, damage: damage}
+		c.byFile[f] = damage
 	}
 	return damage, err
 }
@@ -59,7 +53,7 @@ func Incomplete(sources []Source) (all []*problem.Problem) {
 // ApplyDamage corrects a verdict, which covers only the readable messages, for what the files lack.
 // It reads them again. Unless damage is allowed, any of it makes an unbroken rule an error.
 func (result *Result) ApplyDamage(sources []Source, allowed bool, minCoverage *float64) error {
-	damage, err := result.damageOf(sources)
+	damage, err := measureDamage(sources, result.damage)
 	if err != nil {
 		return err
 	}
@@ -92,11 +86,11 @@ func (result *Result) ApplyDamage(sources []Source, allowed bool, minCoverage *f
 	return nil
 }
 
-func measureDamage(sources []Source, topics func(*player.Topic) bool) (total runDamage, err error) {
+func measureDamage(sources []Source, cache *damageCache) (total runDamage, err error) {
 	var files []recording.Damage
 	fileSeconds := 0.0
 	for _, source := range sources {
-		d, err := source.File.Damage(topics)
+		d, err := cache.of(source.File)
 		if err != nil {
 			return total, fmt.Errorf("%s: %w", source.File.Name(), err)
 		}

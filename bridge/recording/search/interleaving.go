@@ -40,25 +40,25 @@ func (v *interleaving) endOf(world *recording.WorldProgress) *worldEnd {
 }
 
 // setAbsences gives the judge the time that each world lacks, where the searched arrival times cannot.
-func (s *Search) setAbsences() {
-	for _, r := range s.order {
+func (t *trial) setAbsences() {
+	for _, r := range t.order {
 		if world := r.progress.World; world != nil {
-			if absence, isKnown := s.absenceOf(world); isKnown {
+			if absence, isKnown := t.absenceOf(world); isKnown {
 				r.SetAbsence(absence)
 			}
-			r.SetMissingEnd(s.missingEndInRange(world))
+			r.SetMissingEnd(t.missingEndInRange(world))
 		}
 	}
 }
 
-func (s *Search) absenceOf(world *recording.WorldProgress) (judge.Absence, bool) {
-	searched, isKnown := s.searchedAbsence(world)
-	for _, f := range s.files {
-		margins, isTrial := f.run.Margins(world.Name)
+func (t *trial) absenceOf(world *recording.WorldProgress) (judge.Absence, bool) {
+	searched, isKnown := t.searchedAbsence(world)
+	for _, source := range t.config.Sources {
+		margins, isTrial := source.Margins(world.Name)
 		if !isTrial {
 			continue
 		}
-		from, to := s.config.Query.Range(world.Name)
+		from, to := t.config.Query.Range(world.Name)
 		recorded := judge.Absence{Seconds: margins.After, IsUpperBound: !math.IsInf(to, 1)}
 		if math.IsInf(from, -1) {
 			recorded.Seconds += margins.Before
@@ -72,14 +72,14 @@ func (s *Search) absenceOf(world *recording.WorldProgress) (judge.Absence, bool)
 }
 
 // searchedAbsence returns the time that a world lacks by the order of the searched messages.
-func (s *Search) searchedAbsence(world *recording.WorldProgress) (judge.Absence, bool) {
+func (t *trial) searchedAbsence(world *recording.WorldProgress) (judge.Absence, bool) {
 	hasDuration := world.Last > world.First
-	if len(s.worlds.Worlds) < 2 || s.worlds.lastArrival != 0 || !hasDuration {
+	if len(t.worlds.Worlds) < 2 || t.worlds.lastArrival != 0 || !hasDuration {
 		return judge.Absence{}, false
 	}
 	present := world.Last - world.First
 	speed := world.Elapsed / present
-	from, to := s.config.Query.Range(world.Name)
+	from, to := t.config.Query.Range(world.Name)
 	isWhole := math.IsInf(from, -1) && math.IsInf(to, 1)
-	return judge.Absence{Seconds: (s.worlds.Elapsed - present) * speed, IsUpperBound: !isWhole || s.recordings() > 1}, true
+	return judge.Absence{Seconds: (t.worlds.Elapsed - present) * speed, IsUpperBound: !isWhole || t.recordings() > 1}, true
 }

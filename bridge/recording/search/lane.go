@@ -16,11 +16,14 @@ type findings struct {
 }
 
 // finding is a notification: of which record, and where its text ends.
-type finding struct{ record, end int }
+type finding struct {
+	record, end int
+	trial       *trial
+}
 
-func (f *findings) add(text []byte) {
+func (f *findings) add(t *trial, text []byte) {
 	f.text = text
-	f.all = append(f.all, finding{f.record, len(text)})
+	f.all = append(f.all, finding{f.record, len(text), t})
 }
 
 // test tests the robots of one lane.
@@ -37,6 +40,7 @@ func (s *Search) test(ctx context.Context, lane int) {
 			for i := range b.records {
 				if r := &b.records[i]; r.robot.lane == lane {
 					f.record = i
+					r.robot.segments.follow(r)
 					r.test()
 					r.robot.readings.follow(r)
 				}
@@ -112,6 +116,10 @@ func (s *Search) collect(ctx context.Context) error {
 			if err := s.hand(b); err != nil {
 				return err
 			}
+			if err := s.finish(b.ended); err != nil {
+				return err
+			}
+			b.ended = nil
 			for _, k := range b.blocks {
 				k.file.free <- k
 			}
@@ -140,14 +148,45 @@ func (s *Search) hand(b *batch) error {
 			return nil
 		}
 		f := &b.found[first]
-		end := f.all[next[first]].end
-		s.result.Notifications++
-		if s.config.Write != nil {
-			if err := s.config.Write(s.result.Notifications, f.text[from[first]:end]); err != nil {
-				return err
-			}
+		t, end := f.all[next[first]].trial, f.all[next[first]].end
+		t.notifications++
+		if text := f.text[from[first]:end]; t.number > s.writing && t.config.Write != nil {
+			t.held.add(t, append(t.held.text, text...))
+		} else if err := s.write(t, text); err != nil {
+			return err
 		}
 		from[first] = end
 		next[first]++
 	}
+}
+
+func (s *Search) write(t *trial, text []byte) error {
+	s.written++
+	if t.config.Write == nil {
+		return nil
+	}
+	return t.config.Write(s.written, text)
+}
+
+// finish sums up some trials, and writes the notifications that have waited for them.
+func (s *Search) finish(ended []*trial) error {
+	for _, t := range ended {
+		t.finish()
+		if len(s.trials) > 1 { // see Search.Robot
+			t.release()
+		}
+	}
+	for s.writing+1 < len(s.trials) && s.trials[s.writing].isFinished {
+		s.writing++
+		t := s.trials[s.writing]
+		from := 0
+		for _, held := range t.held.all {
+			if err := s.write(t, t.held.text[from:held.end]); err != nil {
+				return err
+			}
+			from = held.end
+		}
+		t.held = findings{}
+	}
+	return nil
 }

@@ -29,21 +29,21 @@ func (t *trialLosses) nameOf(loss recording.Loss) string {
 }
 
 // noteLoss takes a record of the robot that the search calls name.
-func (s *Search) noteLoss(trial int, name string, rec *recording.Record) {
+func (t *trial) noteLoss(group int, name string, rec *recording.Record) {
 	if rec.Kind != recording.Up && rec.Kind != recording.Lost {
 		return
 	}
-	if s.losses[trial] == nil {
-		s.losses[trial] = &trialLosses{names: map[string]string{}}
+	if t.losses[group] == nil {
+		t.losses[group] = &trialLosses{names: map[string]string{}}
 	}
-	s.losses[trial].Add(rec)
-	s.losses[trial].names[rec.Robot] = name
+	t.losses[group].Add(rec)
+	t.losses[group].names[rec.Robot] = name
 }
 
-func (s *Search) allLosses() (all []recording.Loss) {
-	for _, trial := range sorting.Keys(s.losses) {
-		for _, loss := range s.losses[trial].All() {
-			loss.Robot = s.losses[trial].nameOf(loss)
+func (t *trial) allLosses() (all []recording.Loss) {
+	for _, group := range sorting.Keys(t.losses) {
+		for _, loss := range t.losses[group].All() {
+			loss.Robot = t.losses[group].nameOf(loss)
 			all = append(all, loss)
 		}
 	}

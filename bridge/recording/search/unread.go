@@ -136,10 +136,10 @@ func (p *readings) follow(r *record) {
 
 // setUnreadEnds gives the judge the time for which each world sent messages before its first
 // reading and after its last.
-func (s *Search) setUnreadEnds() {
+func (t *trial) setUnreadEnds() {
 	earliest := map[*worldTrial]*readSpan{}
 	latest := map[*worldTrial]*readSpan{}
-	for _, r := range s.order {
+	for _, r := range t.order {
 		for i := range r.readings.spans {
 			span := &r.readings.spans[i]
 			if other := earliest[span.world]; other == nil || span.first.precedes(other.first.position) {
@@ -152,7 +152,7 @@ func (s *Search) setUnreadEnds() {
 	}
 	for world, opening := range earliest {
 		closing := latest[world]
-		from, to := s.config.Query.Range(world.place.World)
+		from, to := t.config.Query.Range(world.place.World)
 		inRange := func(start, end float64) float64 { return max(0, min(to, end)-max(from, start)) }
 		start := opening.first.time.Stamp
 		seconds := inRange(start-opening.onRobotClock(world.first, opening.first.position), start)

@@ -16,10 +16,12 @@ import (
 type queryClips struct {
 	store folder.Store
 	lost  bool
+}
 
-	// These belong to the run that is being searched.
-	run     *clips.Run
-	written []clips.File
+// runClips are the clips of one run.
+type runClips struct {
+	written  []clips.File
+	problems []string
 }
 
 // beginClips makes the search of a run cut clips.
@@ -37,7 +39,9 @@ func (q *querier) beginClips(c *search.Config) error {
 		Label: scenario.WorldName(q.current.Name()), Jobs: 1, Arrival: q.query.UsesArrival(),
 		Range: q.query.Range, Annotate: q.scenario.Annotate,
 	})
-	q.clips.run = run
+	cut := &runClips{}
+	q.cut = cut
+	c.Ended = func() { cut.written, cut.problems = run.End() }
 	taps, next := map[string]search.Tap{}, c.Sink
 	c.Tap = func(robot string) search.Tap { return taps[robot] }
 	c.Sink = func(robot string) query.Sink {
@@ -51,18 +55,18 @@ func (q *querier) beginClips(c *search.Config) error {
 	return nil
 }
 
-// endClips writes the clips that are still open, and reports what was lost.
-func (q *querier) endClips() {
+// reportClips reports what the current run has lost.
+func (q *querier) reportClips() {
 	if q.clips == nil {
 		return
 	}
-	written, problems := q.clips.run.End()
+	written, problems := q.cut.written, q.cut.problems
 	for _, text := range problems {
 		q.clips.lost = true
 		q.env.Say(q.env.Stderr, "callboard query: %s", safetext.Line(text))
 	}
 	var deleted int
-	if q.clips.written, deleted = clips.Kept(written); deleted > 0 {
+	if q.cut.written, deleted = clips.Kept(written); deleted > 0 {
 		q.env.Say(q.env.Stderr, "callboard query: warning: %s", clips.Deleted(deleted))
 	} else if len(written)+len(problems) == 0 {
 		q.env.Say(q.env.Stderr, "callboard query: no clips from %s, because no rule with record became true", safetext.Line(q.current.Name()))
@@ -73,7 +77,7 @@ func (q *querier) writtenClips() []clips.File {
 	if q.clips == nil {
 		return nil
 	}
-	return q.clips.written
+	return q.cut.written
 }
 
 // printClips prints a line for each clip; beside CSV, on stderr.

@@ -104,29 +104,44 @@ func (q *querier) close() {
 	}
 }
 
-// begin resolves the scenario of the current run, and finds the time of its first message.
-func (q *querier) begin(ctx context.Context) (first float64, err error) {
-	in := q.inputs
+// begin finds the time of the first message of the current run.
+func (q *querier) begin(ctx context.Context) error {
+	var first float64
 	for i, s := range q.current.Sources {
-		in.Recordings = append(in.Recordings, q.files[slices.IndexFunc(q.files, func(f scenario.Recording) bool { return f.File == s.File.Whole() })])
-		t, found, err := search.First(ctx, s.File)
+		t, found, err := s.First(ctx)
 		switch {
 		case err != nil:
-			return 0, err
+			return err
 		case !found:
 			survey, err := surveyFile(ctx, q.env, s.File)
 			if err != nil {
-				return 0, err
+				return err
 			}
-			return 0, check.NoMessages(s.File, survey)
+			return check.NoMessages(s.File, survey)
 		case i == 0 || t < first:
 			first = t
 		}
 	}
-	if q.scenario, err = cmdconfig.Resolve(q.env, in); err != nil {
-		return 0, err
+	q.worlds = newWorldTimes(q.current, first)
+	return nil
+}
+
+// resolveScenario resolves the scenario of the runs that share files.
+func (q *querier) resolveScenario(ctx context.Context, series ...rangedRun) (err error) {
+	isRead := map[*recording.File]bool{}
+	in := q.inputs
+	for _, run := range series {
+		for _, s := range run.Sources {
+			if !isRead[s.File] {
+				isRead[s.File] = true
+				in.Recordings = append(in.Recordings, q.files[slices.IndexFunc(q.files, func(f scenario.Recording) bool { return f.File == s.File })])
+			}
+		}
 	}
-	return first, q.warnOfSetup(ctx, in.Recordings)
+	if q.scenario, err = cmdconfig.Resolve(q.env, in); err != nil {
+		return err
+	}
+	return q.warnOfSetup(ctx, in.Recordings)
 }
 
 // recordingName matches a mistyped file that is no condition either.

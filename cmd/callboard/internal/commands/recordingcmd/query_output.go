@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"callboard/bridge/recording/query"
+	"callboard/bridge/recording/search"
 	callboard "callboard/clients/go"
 	"callboard/cmd/callboard/internal/commands/cmdclient"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
@@ -35,8 +36,8 @@ type queryOutput struct {
 	columns  []string // of a table: what is selected
 	readings bool     // of a table: the readings are its last column
 
-	file    string // of the run; "" if there is only one
-	written uint64 // notifications of earlier runs
+	file    string // of the first run; "" if there is only one
+	written uint64 // notifications of earlier searches
 
 	out     *bufio.Writer
 	head    []byte // of a notify object
@@ -68,7 +69,7 @@ func (o *queryOutput) begin() error {
 		return err
 	}
 	if o.kind == printCSV {
-		_, err := o.out.Write(o.table().AppendHeader(nil))
+		_, err := o.out.Write(o.table(o.file).AppendHeader(nil))
 		return err
 	}
 	return nil
@@ -77,14 +78,20 @@ func (o *queryOutput) begin() error {
 // lines reports whether lines go to stdout as they are found.
 func (o *queryOutput) lines() bool { return o.kind != printNothing }
 
+// connect lets a search print the notifications of a run. It takes the run's file, or "" if there is only one.
+func (o *queryOutput) connect(c *search.Config, file string) {
+	c.Format = func(dst []byte, n *protocol.Notify) []byte { return o.format(dst, n, file) }
+	c.Write = func(seq uint64, text []byte) error { return o.write(seq, text, file) }
+}
+
 // format words a notification; the number is put before it. It is called from
 // several goroutines.
-func (o *queryOutput) format(dst []byte, n *protocol.Notify) []byte {
+func (o *queryOutput) format(dst []byte, n *protocol.Notify, file string) []byte {
 	switch {
 	case o.kind == printJSON, o.kind == printLines && o.printer.On:
 		return append(protocol.AppendNotifyTail(dst, n), '\n')
 	case o.kind == printCSV:
-		return o.rows(dst, n)
+		return o.table(file).AppendRows(dst, n)
 	case o.kind == printLines:
 		dst = append(dst, o.printer.Line(&callboard.Notification{Notify: *n})...)
 		return append(dst, '\n')
@@ -93,19 +100,19 @@ func (o *queryOutput) format(dst []byte, n *protocol.Notify) []byte {
 }
 
 // write prints a notification that was worded.
-func (o *queryOutput) write(seq uint64, text []byte) error {
+func (o *queryOutput) write(seq uint64, text []byte, file string) error {
 	if o.kind == printNothing {
 		return nil
 	}
-	if seq += o.written; o.kind == printLines && o.file != "" {
-		o.out.WriteString(safetext.Line(o.file) + ": ")
+	if seq += o.written; o.kind == printLines && file != "" {
+		o.out.WriteString(safetext.Line(file) + ": ")
 	}
 	switch {
 	case o.kind == printJSON:
 		o.out.Write(o.head)
 		o.out.Write(strconv.AppendUint(nil, seq, 10))
-		if o.file != "" {
-			o.out.Write(protocol.AppendText([]byte(`,"file":`), o.file))
+		if file != "" {
+			o.out.Write(protocol.AppendText([]byte(`,"file":`), file))
 		}
 		o.out.Write(text)
 	case o.isWide:
@@ -146,14 +153,8 @@ func (o *queryOutput) end() error {
 	return nil
 }
 
-func (o *queryOutput) table() cmdclient.NotificationTable {
-	return cmdclient.NotificationTable{Columns: o.columns, HasReadings: o.readings, File: o.file, DefersValues: o.isWide}
-}
-
-// rows makes a table's row for each condition that a reading matched, without
-// its number.
-func (o *queryOutput) rows(dst []byte, n *protocol.Notify) []byte {
-	return o.table().AppendRows(dst, n)
+func (o *queryOutput) table(file string) cmdclient.NotificationTable {
+	return cmdclient.NotificationTable{Columns: o.columns, HasReadings: o.readings, File: file, DefersValues: o.isWide}
 }
 
 func appendCell(dst []byte, text string) []byte { return cmdclient.AppendCell(dst, text) }

@@ -29,6 +29,8 @@ type rangedRun struct {
 	from, to replay.Point
 }
 
+func (r rangedRun) isAtRest() bool { return r.Kind == recording.AtRest }
+
 // resolveRanges finds what --from and --to mean in each run, and then divides the runs into their trials.
 func (q *querier) resolveRanges(ctx context.Context, all []runs.Run) (ranged []rangedRun, err error) {
 	for _, run := range all {
@@ -83,7 +85,7 @@ func filesOf(run runs.Run) (files []*recording.File) {
 	return files
 }
 
-// worldTimes finds when the worlds of a run start. It reads the files only if Divide has not.
+// worldTimes finds when the worlds of a run start. It indexes the files only if that is needed.
 type worldTimes struct {
 	run   runs.Run
 	first float64 // s, of the run's first message
@@ -110,8 +112,6 @@ func (w *worldTimes) read(ctx context.Context) {
 			if earlier, isKnown := w.spans[world]; isKnown {
 				span.First = earlier.First
 				span.Last = max(span.Last, earlier.Last)
-			} else if leadIn, hasLeadIn := trial.LeadIns[world]; hasLeadIn {
-				span.First = leadIn.First
 			}
 			w.spans[world] = span
 		}
@@ -159,16 +159,16 @@ func (w *worldTimes) check(ctx context.Context, from replay.Point, last float64)
 // longestMissingEnd returns the greatest missingEnd of the worlds.
 func (w *worldTimes) longestMissingEnd() (seconds float64) {
 	for world := range w.spans {
-		seconds = max(seconds, missingEnd(filesOf(w.run), world))
+		seconds = max(seconds, missingEnd(w.run, world))
 	}
 	return seconds
 }
 
 // missingEnd returns the seconds for which a trial's recording went on after the last message of a world.
 // They belong to the trial, which has no evidence for them.
-func missingEnd(files []*recording.File, world string) (seconds float64) {
-	for _, file := range files {
-		margins, _ := file.Margins(world)
+func missingEnd(trial runs.Run, world string) (seconds float64) {
+	for _, source := range trial.Sources {
+		margins, _ := source.Margins(world)
 		seconds = max(seconds, margins.After)
 	}
 	return seconds

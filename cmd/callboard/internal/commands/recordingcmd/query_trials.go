@@ -2,18 +2,16 @@ package recordingcmd
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 
-	"callboard/bridge/recording/search"
+	"callboard/bridge/recording"
 	"callboard/bridge/robots/judge"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/recordings/runs"
 	"callboard/cmd/callboard/internal/recordings/timepoint"
-	"callboard/internal/problem"
 	"callboard/internal/safetext"
 	"callboard/internal/sorting"
 	"callboard/subscribe"
@@ -29,23 +27,38 @@ func (q *querier) reportsByTrial() bool {
 	return q.judges || q.summary || q.episodes || hasOffset
 }
 
-// divideTrials returns those trials of the current run that the query selects.
+// divideTrials returns those trials of the current run that the query selects. A time in which the robots rest is among
+// them only if a rule must be tested in it.
 func (q *querier) divideTrials(find findTrials) ([]runs.Run, error) {
 	if !q.reportsByTrial() {
 		return []runs.Run{q.current}, nil
 	}
-	trials, err := find()
+	segments, err := find()
+	if err != nil {
+		return nil, err
+	}
+	for _, segment := range segments {
+		noteNoTrial(q.env, "callboard query: ", segment, segments)
+	}
+	trials := runs.Judged(segments)
+	if len(trials) > 1 {
+		q.hasTrials = true
+		if numbers := differingLiveNumbers(trials); numbers != "" {
+			q.env.Say(q.env.Stderr, "callboard query: %s: results number the trials from 1; live, they were %s", safetext.Line(q.current.Name()), safetext.Line(numbers))
+		}
+		trials = q.selectTrials(trials)
+	}
+	if !q.judges || q.from.Set {
+		return trials, nil
+	}
+	var withRests []runs.Run
 	for _, trial := range trials {
-		noteLeadIns(q.env, "callboard query: ", trial)
+		if i := slices.IndexFunc(segments, func(r runs.Run) bool { return r.Trial == trial.Trial }); segments[i].Kind == recording.AtRest {
+			withRests = append(withRests, segments[i])
+		}
+		withRests = append(withRests, trial)
 	}
-	if err != nil || len(trials) < 2 {
-		return trials, err
-	}
-	q.hasTrials = true
-	if numbers := differingLiveNumbers(trials); numbers != "" {
-		q.env.Say(q.env.Stderr, "callboard query: %s: results number the trials from 1; live, they were %s", safetext.Line(q.current.Name()), safetext.Line(numbers))
-	}
-	return q.selectTrials(trials), nil
+	return withRests, nil
 }
 
 // differingLiveNumbers lists the stored numbers of the trials, for each world that was reset and numbered them otherwise.
@@ -53,6 +66,9 @@ func differingLiveNumbers(trials []runs.Run) string {
 	byWorld := map[string][]uint32{}
 	differs := map[string]bool{}
 	for _, trial := range trials {
+		if trial.Kind != recording.Attempt {
+			continue
+		}
 		for world, number := range trial.LiveNumbers {
 			byWorld[world] = append(byWorld[world], number)
 			differs[world] = differs[world] || int(number) != trial.Trial
@@ -91,39 +107,30 @@ func listNumbers(numbers []uint32) string {
 	return strings.Join(items, ", ")
 }
 
-// warnOfLeadIns reports each never rule that was violated before the current trial's first reset. That is
+// warnOfRest reports each never rule that was violated while the robots rested before their first reset. That is
 // no failure, because the last attempt may have left a stall, and waiting violates a rule against standing still.
-func (q *querier) warnOfLeadIns(ctx context.Context, rules []judge.Result) error {
-	isNever := func(r judge.Result) bool { return r.Rule.Expect == judge.Never }
-	if len(q.current.LeadInSources) == 0 || q.from.Set || !slices.ContainsFunc(rules, isNever) {
-		return nil
-	}
-	s, err := search.New(search.Config{Sources: q.current.LeadInSources, Query: q.query, Problem: func(*problem.Problem) {}})
-	if err != nil {
-		return err
-	}
-	result, err := s.Run(ctx)
-	if err != nil {
-		return err
-	}
-	for _, r := range result.Verdict.Rules {
-		if isNever(r) && r.Outcome == judge.Fail {
+func (q *querier) warnOfRest(rules []judge.Result) {
+	for _, r := range rules {
+		if r.Rule.Expect == judge.Never && r.Outcome == judge.Fail {
 			first := r.Failures[0]
 			q.warn(fmt.Sprintf("%s: %s, before the first reset; no verdict counts that", r.Rule.String(), r.Explain(first, fmt.Sprintf("%.3f", first.Time))))
 		}
 	}
-	return nil
 }
 
-// noteLeadIns reports the time before a trial that belongs to none.
-func noteLeadIns(env *cmdutil.Env, prefix string, trial runs.Run) {
-	for _, world := range sorting.Keys(trial.LeadIns) {
-		span := trial.LeadIns[world]
+// noteNoTrial reports one of the segments of a run, if it is no trial.
+func noteNoTrial(env *cmdutil.Env, prefix string, segment runs.Run, all []runs.Run) {
+	if segment.Kind == recording.Attempt {
+		return
+	}
+	hasOtherWorlds := slices.ContainsFunc(all, func(r runs.Run) bool { return len(r.Spans) > 1 })
+	for _, world := range sorting.Keys(segment.Spans) {
+		span := segment.Spans[world]
 		reset := "the first reset"
-		if len(trial.Spans) > 1 {
+		if hasOtherWorlds {
 			reset += " of " + world
 		}
-		env.Say(env.Stderr, "%s%s: no robot moved before %s, so @%.3f to @%.3f is not a trial", prefix, safetext.Line(trial.FirstFileIn(world)), safetext.Line(reset), span.First, span.Last)
+		env.Say(env.Stderr, "%s%s: %s, so @%.3f to @%.3f is not a trial", prefix, safetext.Line(segment.FirstFileIn(world)), safetext.Line(segment.WhyNoTrial(reset)), span.First, span.Last)
 	}
 }
 
@@ -147,7 +154,6 @@ func (q *querier) selectTrials(trials []runs.Run) []runs.Run {
 	}
 	if skipped != nil {
 		q.env.Say(q.env.Stderr, "callboard query: --robot, --from or --to leaves out these trials: %s", strings.Join(skipped, ", "))
-		selected[0].RepeatsFiles = false
 	}
 	return selected
 }
@@ -155,7 +161,7 @@ func (q *querier) selectTrials(trials []runs.Run) []runs.Run {
 // isInRange reports whether some world of a trial has readings between --from and --to.
 func (q *querier) isInRange(trial runs.Run) bool {
 	for world, span := range trial.Spans {
-		span.Last += missingEnd(filesOf(trial), world)
+		span.Last += missingEnd(trial, world)
 		from := cmp.Or(momentOf(q.from, span.First), &span.First)
 		to := cmp.Or(momentOf(q.to, span.First), &span.Last)
 		if *from <= span.Last+timepoint.Rounding && *to >= span.First-timepoint.Rounding {

@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"math"
+
+	"callboard/bridge/recording"
 )
 
 // isSimulated reports whether run has made the recording that is being searched.
@@ -14,12 +16,12 @@ func (q *querier) isSimulated() bool {
 
 // warmUpStart returns the time in s at which the warm-up starts in a world, given that of its first
 // message. A simulation starts at 0, one step earlier, so that query agrees with run.
-func (q *querier) warmUpStart(first float64, isSimulated bool) float64 {
+func (r *searchedRun) warmUpStart(first float64, isSimulated bool) float64 {
 	start := first
 	if isSimulated {
 		start = 0
 	}
-	if from := momentOf(q.from, first); from != nil {
+	if from := momentOf(r.from, first); from != nil {
 		return max(start, *from)
 	}
 	return start
@@ -31,14 +33,15 @@ func (q *querier) measureFrom(ctx context.Context) func(world string) float64 {
 		return nil
 	}
 	isSimulated := q.isSimulated()
+	run := q.searchedRun
 	return func(world string) float64 {
-		return q.warmUpStart(q.worlds.start(ctx, world), isSimulated) + q.warmUp.Seconds()
+		return run.warmUpStart(run.worlds.start(ctx, world), isSimulated) + q.warmUp.Seconds()
 	}
 }
 
 // checkWarmUp follows a search whose highest time was last. It fails unless some world outlasts the warm-up.
 func (q *querier) checkWarmUp(last float64) error {
-	if q.warmUp == 0 {
+	if q.warmUp == 0 || q.current.Kind == recording.Underway {
 		return nil
 	}
 	isSimulated := q.isSimulated()

@@ -80,5 +80,5 @@ func (o *queryOutput) printWide(ctx context.Context) error {
 	if o == nil || o.wideRows == nil {
 		return nil
 	}
-	return cmp.Or(o.wideRows.print(ctx, o.out, o.table()), o.end(), o.wideRows.close())
+	return cmp.Or(o.wideRows.print(ctx, o.out, o.table(o.file)), o.end(), o.wideRows.close())
 }

@@ -20,17 +20,15 @@ type judgedPart struct {
 }
 
 // judgedParts divides the result of the current run.
-func (q *querier) judgedParts(s *search.Search, whole *search.Result) (parts []judgedPart) {
+func (q *querier) judgedParts(whole *search.Result) (parts []judgedPart) {
 	if !q.perWorld {
 		return []judgedPart{{Result: whole}}
 	}
-	var robots []*query.Robot
 	tallies := map[string]query.Tally{}
 	for _, tally := range whole.Robots {
-		robots = append(robots, s.Robot(tally.Robot))
 		tallies[tally.Robot] = tally
 	}
-	verdicts := q.query.WorldVerdicts(robots, q.query.End(whole.Last))
+	verdicts := whole.Worlds
 	for _, world := range sorting.SortedFunc(maps.Keys(verdicts), phrase.Compare) {
 		result := *whole
 		result.Verdict = verdicts[world]

@@ -186,7 +186,7 @@ func OpenRuns(ctx context.Context, env *cmdutil.Env, args []string, settings cmd
 			fmt.Fprintf(env.Stderr, "callboard replay: %s: warning: %s\n", file.Name(), check.ObjectsOnly(topic))
 		}
 	}
-	return sources, replay.AlignTrials(ctx, sources)
+	return sources, nil
 }
 
 // CloseRuns closes the files of the sources.

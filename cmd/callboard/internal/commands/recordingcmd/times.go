@@ -59,7 +59,6 @@ func clockSpans(trials []runs.Run) (spans []timepoint.Span) {
 		}
 	}
 	for _, trial := range trials {
-		add(trial.LeadIns)
 		add(trial.Spans)
 	}
 	return spans

@@ -7,6 +7,7 @@ import (
 	"callboard/bridge/config"
 	"callboard/bridge/recording/replay"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
+	"callboard/cmd/callboard/internal/recordings/runs"
 	"callboard/cmd/callboard/internal/recordings/viewer"
 	"callboard/internal/safetext"
 )
@@ -40,11 +41,15 @@ func printOutcomes(ctx context.Context, env *cmdutil.Env, page *viewer.Viewer) {
 	if env.ClearLine(); err != nil {
 		env.Say(env.Stderr, "warning: the rules could not be judged: %v", err)
 	}
-	hasTrials := slices.ContainsFunc(verdicts, func(v viewer.TrialVerdict) bool { return v.Run.Trial > 1 })
+	hasTrials := slices.ContainsFunc(verdicts, func(v viewer.TrialVerdict) bool { return v.Run.Trial != 1 })
 	hasFiles := slices.ContainsFunc(verdicts, func(v viewer.TrialVerdict) bool { return v.Run.Name() != verdicts[0].Run.Name() })
+	var segments []runs.Run
 	for _, verdict := range verdicts {
-		noteLeadIns(env, "note: ", verdict.Run)
-		q := &querier{current: verdict.Run, hasTrials: hasTrials, several: hasFiles, apart: hasFiles}
+		segments = append(segments, verdict.Run)
+	}
+	for _, verdict := range verdicts {
+		noteNoTrial(env, "note: ", verdict.Run, segments)
+		q := &querier{searchedRun: searchedRun{current: verdict.Run}, hasTrials: hasTrials, several: hasFiles, apart: hasFiles}
 		for i := range verdict.Rules {
 			r := &verdict.Rules[i]
 			for _, row := range q.ruleRows(r) {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"time"
 
 	"callboard/bridge/recording/query"
 	"callboard/bridge/recording/replay"
@@ -18,7 +17,6 @@ import (
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/recordings/timepoint"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
-	"callboard/internal/problem"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/view"
 
@@ -88,36 +86,29 @@ func (q *querier) answerAtEnd(ctx context.Context, file string, m *search.Moment
 	if note != "" {
 		q.env.Say(q.env.Stderr, "callboard why: %s", note)
 	}
-	q.enter(rangedRun{Run: all[0], to: points[0]})
-	first, err := q.begin(ctx)
-	if err != nil {
+	run := rangedRun{Run: all[0], to: points[0]}
+	q.enter(run)
+	if err := q.begin(ctx); err != nil {
 		return nil, err
 	}
-	q.worlds = newWorldTimes(q.current, first)
+	if err := q.resolveScenario(ctx, run); err != nil {
+		return nil, err
+	}
 	if m.Rules, err = q.scenario.Rules(nil); err != nil {
 		return nil, err
 	}
 	if err := q.compileQuestion(ctx, m); err != nil {
 		return nil, err
 	}
-	report := func(p *problem.Problem) { q.faults.add(q.env, p) }
-	for _, p := range search.Incomplete(q.current.Sources) {
-		report(p)
+	only := q.neededStamps()
+	if only != nil {
+		only.First = only.Last // the worlds of a regular recording share their clock
 	}
-	s, err := search.New(search.Config{Sources: q.current.Sources, Query: q.query, Problem: report, Sink: m.Sink})
+	s, results, err := q.search(ctx, true, search.Config{Sources: q.current.Sources, Query: q.query, Sink: m.Sink, Only: only})
 	if err != nil {
 		return nil, err
 	}
-	done := q.env.Progress("reading", true, func(took time.Duration) string {
-		read, all := s.Consumed()
-		return cmdutil.BytesText(read, all, took)
-	})
-	result, err := s.Run(ctx)
-	done()
-	q.faults.end(q.env)
-	if err != nil {
-		return nil, err
-	}
+	result := results[0]
 	robot := s.Robot(m.Question.Robot)
 	if robot == nil {
 		return nil, cmdutil.Usagef("%s has no robot %q up to that time; callboard check lists its robots", file, m.Question.Robot)

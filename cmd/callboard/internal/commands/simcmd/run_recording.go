@@ -101,16 +101,16 @@ func runRecording(ctx context.Context, env *cmdutil.Env, c *cli.Context, name st
 // onlyTrial returns the trial of a file. It refuses a file with several, because a program expects one start.
 func onlyTrial(ctx context.Context, env *cmdutil.Env, file *recording.File) (*experiment.Recording, error) {
 	done := env.Progress("scanning", true, func(time.Duration) string { return safetext.Line(file.Name()) })
-	trials, err := runs.Run{Sources: []search.Source{{File: file}}}.Divide(ctx)
-	played := file
-	if len(trials) == 1 {
-		played = trials[0].Sources[0].File
-	}
-	survey, surveyErr := played.Survey(ctx, nil)
+	survey, err := file.Survey(ctx, nil)
 	done()
+	if err != nil {
+		return nil, err
+	}
+	segments, err := runs.Run{Sources: []search.Source{{File: file}}}.Divide(ctx)
+	trials := slices.DeleteFunc(slices.Clone(segments), func(r runs.Run) bool { return r.Kind != recording.Attempt })
 	switch path := cmdutil.ShellPath(file.Name()); {
-	case err != nil || surveyErr != nil:
-		return nil, cmp.Or(err, surveyErr)
+	case err != nil:
+		return nil, err
 	case len(trials) == 0 || survey.Messages == 0:
 		return nil, check.NoMessages(file, survey)
 	case len(trials) > 1:
@@ -125,9 +125,14 @@ func onlyTrial(ctx context.Context, env *cmdutil.Env, file *recording.File) (*ex
 	for _, guess := range bags.Guesses(file) {
 		env.Say(env.Stderr, "%v", guess)
 	}
-	for _, world := range sorting.Keys(trials[0].LeadIns) {
-		span := trials[0].LeadIns[world]
-		env.Say(env.Stderr, "%s: no robot moved before the first reset, so @%.3f to @%.3f is not played", safetext.Line(file.Name()), span.First, span.Last)
+	for _, before := range segments[:len(segments)-1] {
+		for _, world := range sorting.Keys(before.Spans) {
+			span := before.Spans[world]
+			env.Say(env.Stderr, "%s: %s, so @%.3f to @%.3f is not played", safetext.Line(file.Name()), before.WhyNoTrial("the first reset"), span.First, span.Last)
+		}
+	}
+	if played := trials[0].Sources[0].Segment; played != nil {
+		survey = survey.From(played)
 	}
 	return experiment.NewRecording(trials[0], survey)
 }

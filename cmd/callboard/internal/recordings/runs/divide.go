@@ -12,24 +12,48 @@ import (
 	"callboard/internal/sorting"
 )
 
-// Divide returns a run for each trial of r, in the order of time. Files are in separate trials if
-// numberTrials says so, and recording.SplitTrials finds the trials within them.
+// Divide returns a run for each trial of r, and for the time before it that belongs to none, in the order of time.
+// Files are in separate trials if numberTrials says so, and their indexes have the segments within them.
 func (r Run) Divide(ctx context.Context) ([]Run, error) {
 	var all []Run
 	for _, group := range r.fileTrials() {
-		trials, err := group.splitRestarts(ctx)
+		segments, err := group.splitRestarts(ctx)
 		if err != nil {
 			return nil, err
 		}
-		all = append(all, trials...)
+		all = append(all, segments...)
 	}
+	next := 1
 	for i := range all {
-		all[i].Trial = i + 1
+		if all[i].Kind != recording.Underway {
+			all[i].Trial = next
+		}
+		if all[i].Kind == recording.Attempt {
+			next++
+		}
 	}
 	return all, nil
 }
 
-// AllTrials returns the trials of each run that Split finds.
+// Judged returns the runs that have results: all but the times in which the robots only rest.
+func Judged(divided []Run) []Run {
+	return slices.DeleteFunc(slices.Clone(divided), func(r Run) bool { return r.Kind == recording.AtRest })
+}
+
+// InSeries groups consecutive runs, so that one search reads each file once for all of them.
+func InSeries[T any](all []T, runOf func(T) Run) (groups [][]T) {
+	var searches [][]search.Source
+	for _, one := range all {
+		searches = append(searches, runOf(one).Sources)
+	}
+	for _, count := range search.Series(searches) {
+		groups = append(groups, all[:count])
+		all = all[count:]
+	}
+	return groups
+}
+
+// AllTrials divides each run that Split finds.
 func AllTrials(ctx context.Context, sources []search.Source) ([]Run, error) {
 	separate, err := Split(ctx, sources, func() {})
 	if err != nil {
@@ -38,7 +62,7 @@ func AllTrials(ctx context.Context, sources []search.Source) ([]Run, error) {
 	return DivideAll(ctx, separate)
 }
 
-// DivideAll returns the trials of each run.
+// DivideAll divides each run.
 func DivideAll(ctx context.Context, separate []Run) (all []Run, err error) {
 	for _, run := range separate {
 		trials, err := run.Divide(ctx)
@@ -85,64 +109,87 @@ func (f *file) firstStamp() float64 {
 	return first
 }
 
+// trialRuns is a trial and the times before it, by their kind.
+type trialRuns map[recording.SegmentKind]*Run
+
 // splitRestarts divides recordings that were made side by side. Trial n has the n-th trial of each,
 // unless a reset lies between those.
-func (r Run) splitRestarts(ctx context.Context) ([]Run, error) {
-	var all []Run
+func (r Run) splitRestarts(ctx context.Context) (all []Run, err error) {
+	var trials []trialRuns
 	recordings := r.Recordings()
 	sorting.SortStableFunc(recordings, func(a, b Run) int { return compareStarts(a.files[0], b.files[0]) })
 	for _, one := range recordings {
-		var parts []*recording.File
-		for _, source := range one.Sources {
-			parts = append(parts, source.File)
-		}
-		trials, err := recording.SplitTrials(ctx, parts)
+		x, err := one.Sources[0].File.Index(ctx)
 		if err != nil {
 			return nil, err
 		}
-		sourceOf := func(view *recording.File) search.Source {
-			source := one.Sources[slices.Index(parts, view.Whole())]
-			source.File = view
-			return source
-		}
-		n := 0
-		for i, trial := range trials {
-			for n < len(all) && all[n].compareResets(trial) < 0 {
-				n++
+		trials = addRecording(trials, one.Sources, x)
+	}
+	for _, trial := range trials {
+		for _, kind := range []recording.SegmentKind{recording.AtRest, recording.Underway, recording.Attempt} {
+			if run := trial[kind]; run != nil && run.Sources != nil {
+				all = append(all, *run)
 			}
-			if n == len(all) || all[n].compareResets(trial) > 0 {
-				all = slices.Insert(all, n, Run{RepeatsFiles: i > 0, Spans: recording.Spans{}, LeadIns: recording.Spans{}, LiveNumbers: map[string]uint32{}})
-			}
-			all[n].Spans.Add(trial.Spans)
-			all[n].LeadIns.Add(trial.LeadIns)
-			maps.Copy(all[n].LiveNumbers, trial.LiveNumbers)
-			for _, view := range trial.LeadInFiles {
-				all[n].LeadInSources = append(all[n].LeadInSources, sourceOf(view))
-			}
-			for _, view := range trial.Files {
-				all[n].Sources = append(all[n].Sources, sourceOf(view))
-				isRepeated := i > 0 && slices.ContainsFunc(trials[0].Files, func(f *recording.File) bool { return f.Whole() == view.Whole() })
-				all[n].RepeatsFiles = all[n].RepeatsFiles && isRepeated
-			}
-			n++
 		}
 	}
-	if len(all) == 1 && len(all[0].LeadIns) == 0 {
-		r.Spans = all[0].Spans
-		r.LiveNumbers = all[0].LiveNumbers
-		return []Run{r}, nil
+	if len(all) == 1 && !slices.ContainsFunc(all[0].Sources, func(s search.Source) bool { return s.Segment != nil }) {
+		all[0].Sources = r.Sources
+		all[0].files = r.files
+		return all, nil
 	}
 	for i := range all {
-		if err := all[i].scanSources(ctx); err != nil {
-			return nil, err
-		}
+		all[i].describeSources()
 	}
 	return all, nil
 }
 
+// addRecording adds the segments of one recording to the trials of the others.
+func addRecording(trials []trialRuns, parts []search.Source, x *recording.Index) []trialRuns {
+	n := 0
+	for i, segment := range x.Segments {
+		if segment.Kind != recording.Attempt {
+			continue
+		}
+		for n < len(trials) && trials[n][recording.Attempt].compareResets(segment) < 0 {
+			n++
+		}
+		if n == len(trials) || trials[n][recording.Attempt].compareResets(segment) > 0 {
+			trials = slices.Insert(trials, n, trialRuns{})
+		}
+		for k := i; k >= 0 && x.Segments[k].Trial == segment.Trial; k-- {
+			trials[n].add(x.Segments[k], parts)
+		}
+		n++
+	}
+	return trials
+}
+
+func (t trialRuns) add(segment *recording.Segment, parts []search.Source) {
+	r := t[segment.Kind]
+	if r == nil {
+		r = &Run{Kind: segment.Kind, Spans: recording.Spans{}, LiveNumbers: map[string]uint32{}}
+		t[segment.Kind] = r
+	}
+	r.Spans.Add(segment.Spans)
+	maps.Copy(r.LiveNumbers, segment.LiveNumbers)
+	for _, jump := range segment.Returns {
+		jump.Robot = nameIn(parts[0], jump.Robot)
+		r.Returns = append(r.Returns, jump)
+	}
+	isWhole := len(segment.Index().Segments) == 1
+	for _, source := range parts {
+		if !isWhole {
+			source.Segment = segment
+		}
+		if isWhole || segment.In(source.File) != nil {
+			r.Sources = append(r.Sources, source)
+		}
+	}
+}
+
 // compareResets returns -1 if r ends before a reset that another file's trial follows, 1 in the
 // opposite case, and otherwise 0. A file without marks has the number 0, so the times must differ too.
-func (r Run) compareResets(other recording.TrialFiles) int {
+func (r *Run) compareResets(other *recording.Segment) int {
 	for _, world := range sorting.Keys(other.Spans) {
 		own, hasWorld := r.Spans[world]
 		switch {
@@ -156,19 +203,14 @@ func (r Run) compareResets(other recording.TrialFiles) int {
 	return 0
 }
 
-// scanSources finds what each source holds, if there are several.
-func (r *Run) scanSources(ctx context.Context) error {
+// describeSources finds what each source holds, if there are several. Their files have been indexed.
+func (r *Run) describeSources() {
 	if len(r.Sources) == 1 {
-		return nil
+		return
 	}
 	for _, source := range r.Sources {
-		f, err := scan(ctx, source)
-		if err != nil {
-			return err
-		}
-		r.files = append(r.files, f)
+		r.files = append(r.files, describe(source, source.File.KnownIndex().Of(source.File)))
 	}
-	return nil
 }
 
 // LacksRobots reports whether the scanned files of a run neither have nor miss readings of a robot that is wanted.

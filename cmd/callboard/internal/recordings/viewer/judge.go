@@ -8,7 +8,6 @@ import (
 	"callboard/bridge/recording/search"
 	"callboard/bridge/robots/judge"
 	"callboard/cmd/callboard/internal/recordings/runs"
-	fileproblem "callboard/internal/problem"
 )
 
 // judging returns the query for the scenario's rules, or nil if it has none.
@@ -40,49 +39,50 @@ type TrialVerdict struct {
 }
 
 // Judge judges each trial by the scenario's rules, if it has any. An error concerns the trial after the returned ones.
+// A time in which the robots only rest has no rules.
 func (v *Viewer) Judge(ctx context.Context) (verdicts []TrialVerdict, err error) {
 	q, err := v.judging()
 	if q == nil {
 		return nil, err
 	}
-	trials, err := v.findTrials(ctx)
+	d, err := v.divide(ctx)
 	if err != nil {
 		return nil, err
 	}
-	for _, trial := range trials {
-		verdict, err := v.judgeTrial(ctx, q, trial)
-		if err != nil {
-			return verdicts, err
+	results, err := v.searchEach(ctx, runs.Judged(d.segments), func(runs.Run, int) (search.Config, error) {
+		return search.Config{Query: q}, nil
+	})
+	for _, run := range d.segments {
+		if run.Kind == recording.AtRest {
+			verdicts = append(verdicts, TrialVerdict{Run: run})
+			continue
 		}
-		verdicts = append(verdicts, TrialVerdict{verdict, trial})
+		if len(results) == 0 {
+			break
+		}
+		result := results[0]
+		results = results[1:]
+		if result.IsDamaged {
+			if err := result.ApplyDamage(run.Sources, false, nil); err != nil {
+				return verdicts, err
+			}
+		}
+		search.RefuseLosses(&result.Verdict, result.Losses)
+		run.Correct(&result.Verdict, q)
+		verdicts = append(verdicts, TrialVerdict{result.Verdict, run})
 	}
-	return verdicts, nil
+	return verdicts, err
 }
 
-func (v *Viewer) judgeTrial(ctx context.Context, q *query.Query, trial runs.Run) (judge.Verdict, error) {
-	damaged := len(search.Incomplete(trial.Sources)) > 0
-	noteDamage := func(p *fileproblem.Problem) { damaged = damaged || recording.IsDamage(p) }
-	result, err := v.search(ctx, trial, search.Config{Query: q, Problem: noteDamage})
-	if err == nil && damaged {
-		err = result.ApplyDamage(trial.Sources, false, nil)
-	}
-	if err != nil {
-		return judge.Verdict{}, err
-	}
-	search.RefuseLosses(&result.Verdict, result.Losses)
-	return result.Verdict, nil
-}
-
-// search searches one trial.
-func (v *Viewer) search(ctx context.Context, trial runs.Run, c search.Config) (*search.Result, error) {
-	c.Sources = trial.Sources
-	s, err := search.New(c)
+// search searches the runs of one series.
+func (v *Viewer) search(ctx context.Context, configs []search.Config) ([]*search.Result, error) {
+	s, err := search.New(configs...)
 	if err != nil {
 		return nil, err
 	}
 	v.running.Store(s, nil)
 	defer v.running.Delete(s)
-	return s.Run(ctx)
+	return s.RunAll(ctx)
 }
 
 // searched returns the progress of the slowest search, from 0 to 1.

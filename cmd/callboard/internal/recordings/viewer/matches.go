@@ -107,7 +107,7 @@ func (s *notificationSearch) findExcerpt(ctx context.Context, at, until float64)
 	var changes changeFilter
 	s.take = func(p *placed) {
 		n := &p.Notification
-		n.Subscriptions = slices.DeleteFunc(n.Subscriptions, func(m protocol.Matched) bool { return changes.isRepeat(n.Robot, m) })
+		n.Subscriptions = slices.DeleteFunc(n.Subscriptions, func(m protocol.Matched) bool { return changes.isRepeat(p.stream, n.Robot, m) })
 		if len(n.Subscriptions) > 0 && s.viewer.isReplayed(p.At) {
 			e.add(p)
 		}
@@ -115,11 +115,8 @@ func (s *notificationSearch) findExcerpt(ctx context.Context, at, until float64)
 			end.Store(new(e.Until))
 		}
 	}
-	for _, stream := range streams {
-		changes.stream++
-		if err := s.run(ctx, stream); err != nil {
-			return nil, err
-		}
+	if err := s.run(ctx, streams...); err != nil {
+		return nil, err
 	}
 	e.trim()
 	e.Notifications = append(append([]*placed{}, e.past...), e.ahead...)

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"sync"
 
+	"callboard/bridge/recording"
 	"callboard/internal/sorting"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/view"
@@ -90,6 +91,7 @@ func (v *Viewer) findLatest(ctx context.Context, in *stretch, robots []string, a
 	lastStamps := map[deviceOf]float64{}
 	s := notificationSearch{viewer: v, subscriptions: readingsSince(at+in.Offset-momentLookBack, robots, nil)}
 	s.until = func() float64 { return at + firstPoseWait }
+	s.only = &recording.Span{First: at + in.Offset, Last: at + in.Offset + firstPoseWait}
 	s.observe = func(robot string, a *view.Arrival, readingAt float64) {
 		if readingAt <= at+rounding {
 			mu.Lock()
@@ -110,6 +112,7 @@ func (v *Viewer) findLatest(ctx context.Context, in *stretch, robots []string, a
 	}
 	s.subscriptions = nil
 	s.observe = nil
+	s.only = nil
 	for device, stamp := range lastStamps {
 		isFound := latest[device] != nil && latest[device].At <= at+rounding
 		if !isFound && slices.Contains(robots, device.robot) {

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"callboard/bridge/recording"
 	"callboard/bridge/recording/query"
 	"callboard/bridge/recording/search"
 	"callboard/cmd/callboard/internal/recordings/runs"
@@ -32,14 +33,17 @@ type placed struct {
 	At           float64         `json:"at"`   // s on the timeline
 	Pose         json.RawMessage `json:"pose"` // poseValues; null if they are unknown
 	Notification protocol.Notify `json:"notification"`
+
+	stream int // its number among the searched runs
 }
 
-// notificationSearch finds the notifications that query prints for some subscriptions, one trial or stream at a time.
+// notificationSearch finds the notifications that query prints for some subscriptions.
 type notificationSearch struct {
 	viewer        *Viewer
 	subscriptions []protocol.Subscription
 	// until returns a time in s on the timeline. Later notifications may be omitted. It may decrease during the search.
 	until func() float64
+	only  *recording.Span // see search.Config.Only
 	// wantsReading reports whether a notification needs its reading. It gets the timestamp, and the
 	// same time on the timeline. nil: all do.
 	wantsReading func(robot string, stamp, at float64) bool
@@ -72,8 +76,16 @@ func (s *notificationSearch) query(to float64) (*query.Query, error) {
 	return q, nil
 }
 
-// run calls take for each notification of a trial, in the order of the recording.
-func (s *notificationSearch) run(ctx context.Context, trial runs.Run) error {
+// run calls take for each notification of some trials or streams, in the order of the recording.
+func (s *notificationSearch) run(ctx context.Context, all ...runs.Run) error {
+	isTooLate := func(run runs.Run) bool {
+		return !slices.ContainsFunc(s.viewer.stretchesOf(run), func(one *stretch) bool { return one.From <= s.until()+maxLateness })
+	}
+	_, err := s.viewer.searchEach(ctx, slices.DeleteFunc(slices.Clone(all), isTooLate), s.configure)
+	return err
+}
+
+func (s *notificationSearch) configure(trial runs.Run, stream int) (search.Config, error) {
 	offsets := s.viewer.clockOffsets(trial)
 	greatestOffset := 0.0
 	for _, offset := range offsets {
@@ -81,11 +93,7 @@ func (s *notificationSearch) run(ctx context.Context, trial runs.Run) error {
 	}
 	q, err := s.query(s.until() + greatestOffset + rounding)
 	if err != nil {
-		return err
-	}
-	stretches := s.viewer.stretchesOf(trial)
-	if !slices.ContainsFunc(stretches, func(one *stretch) bool { return one.From <= s.until()+maxLateness }) {
-		return nil
+		return search.Config{}, err
 	}
 	start := s.viewer.start()
 	end := start + s.viewer.replay.Progress().Length.Seconds()
@@ -95,12 +103,13 @@ func (s *notificationSearch) run(ctx context.Context, trial runs.Run) error {
 		}
 		return robotTime - offsets[robot]
 	}
-	horizon := newHorizon(stretches)
+	horizon := newHorizon(s.viewer.stretchesOf(trial))
 	var robotTimes sync.Map // by name, a *float64 that belongs to the robot's goroutine
 	var found sync.Map      // by number, a *placed between Format and Write
 	var count atomic.Uint64
-	_, err = s.viewer.search(ctx, trial, search.Config{
+	return search.Config{
 		Query: q,
+		Only:  s.only,
 		EndsAt: func(robot string, device player.Addr, stamp float64) bool {
 			return horizon.isPassed(robotDevice{robot, device}, stamp, s.until()+greatestOffset+rounding)
 		},
@@ -121,6 +130,7 @@ func (s *notificationSearch) run(ctx context.Context, trial runs.Run) error {
 		},
 		Format: func(dst []byte, n *protocol.Notify) []byte {
 			p := s.copyOf(n)
+			p.stream = stream
 			now, _ := robotTimes.Load(n.Robot)
 			p.At = place(n.Robot, n.Time, *now.(*float64))
 			number := count.Add(1)
@@ -134,8 +144,7 @@ func (s *notificationSearch) run(ctx context.Context, trial runs.Run) error {
 			}
 			return nil
 		},
-	})
-	return err
+	}, nil
 }
 
 // copyOf returns a notification that outlasts the call of Format, with the caller's IDs and without the twins.

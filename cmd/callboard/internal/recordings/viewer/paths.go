@@ -8,6 +8,7 @@ import (
 	"callboard/bridge/recording/query"
 	"callboard/bridge/recording/search"
 	"callboard/bridge/robots/judge"
+	"callboard/cmd/callboard/internal/recordings/runs"
 	"callboard/subscribe/view"
 )
 
@@ -60,25 +61,24 @@ func (v *Viewer) paths(ctx context.Context, _ []byte) (any, error) {
 		return nil, err
 	}
 	names, kept := v.robots(), map[string]*extremes{}
-	var offsets map[string]float64
 	atFailure := make([]*point, len(names))
 	trialStarts := make([][]float64, len(names))
-	hasBegun := make([]bool, len(names)) // in the current trial
 	for _, name := range names {
 		e := v.newExtremes(min(max(allPathBuckets/len(names), minPathBuckets), maxPathBuckets))
 		kept[name] = &e
 	}
-	_, err = v.searchTrials(ctx, search.Config{Query: q, Sink: func(robot string) query.Sink {
+	follow := func(robot string, offset float64) query.Sink {
 		index := slices.Index(names, robot)
+		hasBegun := false
 		return query.Sink{Observe: func(a *view.Arrival, _ func(int) bool) {
 			if !a.IsBase() || kept[robot] == nil {
 				return
 			}
 			if p, known := a.Now.Position.World(); known && !math.IsNaN(p.X+p.Y) && !math.IsInf(p.X+p.Y, 0) {
-				at := a.Time - offsets[robot]
+				at := a.Time - offset
 				kept[robot].add(point{at, p.X, p.Y})
-				if !hasBegun[index] {
-					hasBegun[index] = true
+				if !hasBegun {
+					hasBegun = true
 					trialStarts[index] = append(trialStarts[index], at)
 				}
 				if v.Failure != nil && at <= v.Failure.Cue+1e-6 {
@@ -86,9 +86,10 @@ func (v *Viewer) paths(ctx context.Context, _ []byte) (any, error) {
 				}
 			}
 		}}
-	}}, func(next map[string]float64) {
-		offsets = next
-		clear(hasBegun)
+	}
+	_, err = v.searchTrials(ctx, func(trial runs.Run, _ int) (search.Config, error) {
+		offsets := v.clockOffsets(trial)
+		return search.Config{Query: q, Sink: func(robot string) query.Sink { return follow(robot, offsets[robot]) }}, nil
 	})
 	if err != nil {
 		return nil, err

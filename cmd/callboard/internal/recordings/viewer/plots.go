@@ -12,6 +12,7 @@ import (
 	"callboard/bridge/recording/query"
 	"callboard/bridge/recording/search"
 	"callboard/bridge/robots/judge"
+	"callboard/cmd/callboard/internal/recordings/runs"
 	"callboard/subscribe"
 	"callboard/subscribe/protocol"
 	"callboard/subscribe/view"
@@ -86,7 +87,6 @@ func (v *Viewer) plots(ctx context.Context, body []byte) (any, error) {
 	answer := &plotAnswer{Matching: matching}
 	var measures []judge.Measure
 	var measured []*plot
-	var offsets map[string]float64
 	for i, expression := range asked.Expressions {
 		p := v.newPlot(expression)
 		if answer.Plots = append(answer.Plots, p); p.Problem != nil || asked.Check || matching == 0 {
@@ -96,16 +96,12 @@ func (v *Viewer) plots(ctx context.Context, body []byte) (any, error) {
 			p.Lines = append(p.Lines, &line{Robot: name, kept: blank})
 		}
 		measured = append(measured, p)
-		measures = append(measures, judge.Measure{Name: fmt.Sprint(i), Expression: expression, Robots: literal(names), Sample: func(robot string, time, value float64) {
-			if i := slices.Index(names, robot); i >= 0 {
-				p.Lines[i].add(time-offsets[robot], value)
-			}
-		}})
+		measures = append(measures, judge.Measure{Name: fmt.Sprint(i), Expression: expression, Robots: literal(names)})
 	}
 	if measures == nil {
 		return answer, nil
 	}
-	results, have, err := v.sample(ctx, measures, names, func(next map[string]float64) { offsets = next })
+	results, have, err := v.sample(ctx, measures, measured, names)
 	if err != nil {
 		return nil, err
 	}
@@ -131,25 +127,34 @@ func (v *Viewer) plots(ctx context.Context, body []byte) (any, error) {
 	return answer, nil
 }
 
-// sample runs measures over each trial, as searchTrials does. It also returns the inputs that each named robot had.
-func (v *Viewer) sample(ctx context.Context, measures []judge.Measure, names []string, begin func(map[string]float64)) ([]*search.Result, []view.Kinds, error) {
-	q, err := v.measuring(measures...)
-	if err != nil {
-		return nil, nil, err
-	}
+// sample runs the measure of each plot over each trial. It also returns the inputs that each named robot had.
+func (v *Viewer) sample(ctx context.Context, measures []judge.Measure, plots []*plot, names []string) ([]*search.Result, []view.Kinds, error) {
 	done, err := v.wait(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
 	defer done()
 	have := make([]view.Kinds, len(names))
-	results, err := v.searchTrials(ctx, search.Config{Query: q, Sink: func(robot string) query.Sink {
+	sink := func(robot string) query.Sink {
 		i := slices.Index(names, robot)
 		if i < 0 {
 			return query.Sink{}
 		}
 		return query.Sink{Observe: func(a *view.Arrival, _ func(int) bool) { have[i] |= a.Have }}
-	}}, begin)
+	}
+	results, err := v.searchTrials(ctx, func(trial runs.Run, _ int) (search.Config, error) {
+		offsets := v.clockOffsets(trial)
+		sampled := slices.Clone(measures)
+		for i, p := range plots {
+			sampled[i].Sample = func(robot string, time, value float64) {
+				if k := slices.Index(names, robot); k >= 0 {
+					p.Lines[k].add(time-offsets[robot], value)
+				}
+			}
+		}
+		q, err := v.measuring(sampled...)
+		return search.Config{Query: q, Sink: sink}, err
+	})
 	return results, have, err
 }
 

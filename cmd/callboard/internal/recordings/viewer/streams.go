@@ -14,22 +14,21 @@ import (
 // findStreams returns the runs to search for notifications. As in query, a reset does not divide them.
 // A restart of a clock does, since a search places each robot on the timeline by one offset.
 func (v *Viewer) findStreams(ctx context.Context) ([]runs.Run, error) {
-	trials, err := v.findTrials(ctx)
+	d, err := v.divide(ctx)
 	if err != nil {
 		return nil, err
 	}
 	var streams []runs.Run
-	for _, whole := range v.undivided {
-		own := slices.DeleteFunc(slices.Clone(trials), func(trial runs.Run) bool {
-			return !slices.ContainsFunc(trial.Sources, func(s search.Source) bool { return hasFile(whole, s.File.Whole()) })
+	for _, whole := range d.undivided {
+		own := slices.DeleteFunc(slices.Clone(d.segments), func(trial runs.Run) bool {
+			return !slices.ContainsFunc(trial.Sources, func(s search.Source) bool { return hasFile(whole, s.File) })
 		})
-		if !v.keepsClocks(whole, own) {
-			streams = append(streams, own...)
+		if trials := runs.Judged(own); !v.keepsClocks(whole, trials) {
+			streams = append(streams, trials...)
 			continue
 		}
 		whole.Spans = recording.Spans{}
 		for _, trial := range own {
-			whole.Spans.Add(trial.LeadIns)
 			whole.Spans.Add(trial.Spans)
 		}
 		streams = append(streams, whole)
@@ -55,10 +54,9 @@ func (v *Viewer) keepsClocks(whole runs.Run, trials []runs.Run) bool {
 }
 
 // changeFilter continues the trigger change from one stream to the next. In query, a restart
-// of a clock does not repeat a state. It is safe for concurrent use within a stream.
+// of a clock does not repeat a state. It is safe for concurrent use.
 type changeFilter struct {
 	mu      sync.Mutex
-	stream  int
 	reports map[subscribedRobot]reportedState
 }
 
@@ -69,8 +67,8 @@ type reportedState struct {
 	isTrue bool
 }
 
-// isRepeat takes the next match of a robot, and reports whether it has the state with which an earlier stream ended.
-func (f *changeFilter) isRepeat(robot string, m protocol.Matched) bool {
+// isRepeat takes the next match of a robot in a stream, and reports whether it has the state with which an earlier stream ended.
+func (f *changeFilter) isRepeat(stream int, robot string, m protocol.Matched) bool {
 	if m.State == nil {
 		return false
 	}
@@ -81,6 +79,6 @@ func (f *changeFilter) isRepeat(robot string, m protocol.Matched) bool {
 	}
 	key := subscribedRobot{m.ID, robot}
 	last, isKnown := f.reports[key]
-	f.reports[key] = reportedState{f.stream, *m.State}
-	return isKnown && last.stream != f.stream && last.isTrue == *m.State
+	f.reports[key] = reportedState{stream, *m.State}
+	return isKnown && last.stream != stream && last.isTrue == *m.State
 }

@@ -11,7 +11,7 @@ import (
 
 // stretch is one trial of the robots that share a world and a clock. Times are in s.
 type stretch struct {
-	Trial  int      `json:"trial"` // as query numbers it
+	Trial  int      `json:"trial"` // as query numbers it; 0 is the time before the first
 	Robots []string `json:"robots"`
 	From   float64  `json:"from"`   // on the timeline
 	Offset float64  `json:"offset"` // a time of the timeline plus Offset is a timestamp
@@ -45,7 +45,7 @@ func (v *Viewer) stretchesOf(trial runs.Run) (all []*stretch) {
 			if !hasReadings {
 				continue
 			}
-			offset := source.ClockOffset(searched.File, robot)
+			offset := source.ClockOffset(searched.Segment, robot)
 			i := slices.IndexFunc(all, func(s *stretch) bool { return s.world == robot.World && s.Offset == offset })
 			if i < 0 {
 				i = len(all)

@@ -9,7 +9,7 @@ import (
 	"callboard/cmd/callboard/internal/recordings/runs"
 )
 
-// Trials returns the trials of a replay's sources, as query divides them.
+// Trials divides the sources of a replay, as query does.
 func Trials(ctx context.Context, sources []replay.Source) ([]runs.Run, error) {
 	return runs.AllTrials(ctx, searchSources(sources))
 }
@@ -21,26 +21,25 @@ func searchSources(sources []replay.Source) (searched []search.Source) {
 	return searched
 }
 
-// findTrials reads the files until one call has succeeded.
+// division is the viewer's recordings, divided into trials.
+type division struct {
+	undivided []runs.Run
+	segments  []runs.Run
+}
+
+// divide reads no file, because their surveys have indexed them.
+func (v *Viewer) divide(ctx context.Context) (d division, err error) {
+	if d.undivided, err = runs.Split(ctx, searchSources(v.sources), func() {}); err != nil {
+		return d, err
+	}
+	d.segments, err = runs.DivideAll(ctx, d.undivided)
+	return d, err
+}
+
+// findTrials returns the runs that have results.
 func (v *Viewer) findTrials(ctx context.Context) ([]runs.Run, error) {
-	select {
-	case v.dividing <- struct{}{}:
-		defer func() { <-v.dividing }()
-	case <-ctx.Done():
-		return nil, ctx.Err()
-	}
-	if v.undivided != nil {
-		return v.trials, nil
-	}
-	undivided, err := runs.Split(ctx, searchSources(v.sources), func() {})
-	if err != nil {
-		return nil, err
-	}
-	if v.trials, err = runs.DivideAll(ctx, undivided); err != nil {
-		return nil, err
-	}
-	v.undivided = undivided
-	return v.trials, nil
+	d, err := v.divide(ctx)
+	return runs.Judged(d.segments), err
 }
 
 // clockOffsets returns, by robot, how many seconds its clock is ahead of the replay's timeline in a trial.
@@ -49,7 +48,7 @@ func (v *Viewer) clockOffsets(trial runs.Run) map[string]float64 {
 	for _, searched := range trial.Sources {
 		s := v.sourceOf(searched)
 		for _, robot := range s.Survey.Robots {
-			offsets[s.RobotName(robot.Name)] = s.ClockOffset(searched.File, robot)
+			offsets[s.RobotName(robot.Name)] = s.ClockOffset(searched.Segment, robot)
 		}
 	}
 	return offsets
@@ -57,27 +56,36 @@ func (v *Viewer) clockOffsets(trial runs.Run) map[string]float64 {
 
 // sourceOf returns the source that a trial's file is a part of.
 func (v *Viewer) sourceOf(searched search.Source) replay.Source {
-	return v.sources[slices.IndexFunc(v.sources, func(s replay.Source) bool { return s.File == searched.File.Whole() })]
+	return v.sources[slices.IndexFunc(v.sources, func(s replay.Source) bool { return s.File == searched.File })]
 }
 
-// searchTrials searches each trial by itself. It calls begin with the clockOffsets of the next one.
-func (v *Viewer) searchTrials(ctx context.Context, c search.Config, begin func(offsets map[string]float64)) ([]*search.Result, error) {
+// configure returns the search of one run, without its sources. It also gets the run's number among those that are searched.
+type configure func(run runs.Run, number int) (search.Config, error)
+
+// searchTrials searches each trial by itself.
+func (v *Viewer) searchTrials(ctx context.Context, configOf configure) ([]*search.Result, error) {
 	trials, err := v.findTrials(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return v.searchEach(ctx, trials, c, begin)
+	return v.searchEach(ctx, trials, configOf)
 }
 
-// searchEach is searchTrials for any runs.
-func (v *Viewer) searchEach(ctx context.Context, all []runs.Run, c search.Config, begin func(offsets map[string]float64)) (results []*search.Result, err error) {
-	for _, run := range all {
-		begin(v.clockOffsets(run))
-		result, err := v.search(ctx, run, c)
-		if err != nil {
-			return nil, err
+// searchEach is searchTrials for any runs. An error concerns the run after the returned results.
+func (v *Viewer) searchEach(ctx context.Context, all []runs.Run, configOf configure) (results []*search.Result, err error) {
+	for _, series := range runs.InSeries(all, func(r runs.Run) runs.Run { return r }) {
+		configs := make([]search.Config, len(series))
+		for i, run := range series {
+			if configs[i], err = configOf(run, len(results)+i); err != nil {
+				return results, err
+			}
+			configs[i].Sources = run.Sources
 		}
-		results = append(results, result)
+		found, err := v.search(ctx, configs)
+		results = append(results, found...)
+		if err != nil {
+			return results, err
+		}
 	}
 	return results, nil
 }

@@ -36,22 +36,19 @@ type Viewer struct {
 	// Failure is shown by the web UI. Set it before the viewer is served; nil: none.
 	Failure *Failure
 
-	id        string         // see state
-	turn      chan struct{}  // held while plots or paths are computed, which bounds their memory
-	running   concurrent.Map // the keys are the searches in progress
-	traced    []robotPath    // nil until computed; guarded by turn
-	dividing  chan struct{}  // held while the trials are found
-	trials    []runs.Run     // nil until found; guarded by dividing
-	undivided []runs.Run     // that have the trials; immutable once those are found
-	replay    *replay.Replay
-	sources   []replay.Source
-	scenario  *scenario.Scenario
-	topics    []*player.Topic // see LoadTopics
+	id       string         // see state
+	turn     chan struct{}  // held while plots or paths are computed, which bounds their memory
+	running  concurrent.Map // the keys are the searches in progress
+	traced   []robotPath    // nil until computed; guarded by turn
+	replay   *replay.Replay
+	sources  []replay.Source
+	scenario *scenario.Scenario
+	topics   []*player.Topic // see LoadTopics
 }
 
 // New returns the viewer of a replay of sources.
 func New(r *replay.Replay, sources []replay.Source, s *scenario.Scenario) *Viewer {
-	return &Viewer{id: rand.Text(), replay: r, sources: sources, scenario: s, turn: make(chan struct{}, 1), dividing: make(chan struct{}, 1)}
+	return &Viewer{id: rand.Text(), replay: r, sources: sources, scenario: s, turn: make(chan struct{}, 1)}
 }
 
 // state is how a replay goes. Times are in s, since the beginning of the run.
@@ -162,20 +159,21 @@ func (v *Viewer) found(ctx context.Context, body []byte) (any, error) {
 	marks := &marks{first: v.start(), apart: max(markGap, v.replay.Progress().Length.Seconds()/2000), newest: map[string]int{}, list: []mark{}}
 	var notifications atomic.Uint64
 	var changes changeFilter
-	format := func(dst []byte, n *protocol.Notify) []byte {
-		if changes.isRepeat(n.Robot, n.Subscriptions[0]) || !v.isReplayed(n.Time-marks.offsets[n.Robot]) {
-			return dst
-		}
-		notifications.Add(1)
-		return formatMark(dst, n)
-	}
 	streams, err := v.findStreams(ctx)
 	if err != nil {
 		return nil, err
 	}
-	_, err = v.searchEach(ctx, streams, search.Config{Query: q, Format: format, Write: marks.add}, func(offsets map[string]float64) {
-		marks.offsets = offsets
-		changes.stream++
+	_, err = v.searchEach(ctx, streams, func(stream runs.Run, number int) (search.Config, error) {
+		offsets := v.clockOffsets(stream)
+		format := func(dst []byte, n *protocol.Notify) []byte {
+			if changes.isRepeat(number, n.Robot, n.Subscriptions[0]) || !v.isReplayed(n.Time-offsets[n.Robot]) {
+				return dst
+			}
+			notifications.Add(1)
+			return formatMark(dst, n)
+		}
+		write := func(_ uint64, text []byte) error { return marks.add(text, offsets) }
+		return search.Config{Query: q, Format: format, Write: write}, nil
 	})
 	if err != nil {
 		return nil, err
@@ -201,14 +199,14 @@ func formatMark(dst []byte, n *protocol.Notify) []byte {
 
 // marks gathers notifications: those of a robot that are close together are one mark.
 type marks struct {
-	first, apart float64            // s
-	offsets      map[string]float64 // see clockOffsets
+	first, apart float64 // s
 	list         []mark
 	newest       map[string]int // robot → in list
 	more         bool
 }
 
-func (m *marks) add(_ uint64, text []byte) error {
+// add takes a result of formatMark, and the clockOffsets of its stream.
+func (m *marks) add(text []byte, offsets map[string]float64) error {
 	word, robot, found := bytes.Cut(text, []byte(" "))
 	if !found {
 		return nil
@@ -217,7 +215,7 @@ func (m *marks) add(_ uint64, text []byte) error {
 	if err != nil {
 		return err
 	}
-	m.addAt(string(robot), t-(m.first+m.offsets[string(robot)]))
+	m.addAt(string(robot), t-(m.first+offsets[string(robot)]))
 	return nil
 }
 

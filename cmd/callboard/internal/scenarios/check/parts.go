@@ -92,13 +92,14 @@ func (k *Checker) reportTrials(name string) {
 		defer func() { _ = f.Close() }()
 		files = slices.Insert(files, 0, f)
 	}
-	trials, err := recording.SplitTrials(context.Background(), files)
+	recording.JoinParts(files...)
+	x, err := files[0].Index(context.Background())
 	switch {
 	case err != nil:
 		k.fault(name, err)
 	case len(files) > 1:
-		k.more(name, "%s in %d parts", phrase.Plural(len(trials), "trial"), len(files))
+		k.more(name, "%s in %d parts", phrase.Plural(x.Trials(), "trial"), len(files))
 	default:
-		k.more(name, "%s", phrase.Plural(len(trials), "trial"))
+		k.more(name, "%s", phrase.Plural(x.Trials(), "trial"))
 	}
 }

@@ -1,0 +1,86 @@
+package recording
+
+import (
+	"math"
+	"slices"
+)
+
+const (
+	// leastJump is the step of a base, in m, that is a jump if its velocity does not explain it.
+	leastJump = 0.25
+	// samePlace is how far apart, in m, two placements may be. A robot can drive for a step before its next reading.
+	samePlace = 0.2
+	// maxPlaces bounds the starts that are kept of a base.
+	maxPlaces = 16
+)
+
+// Return is a jump of a robot back to its start, which no reset in the recording explains. It may begin a trial.
+type Return struct {
+	Robot string  `json:"robot"`
+	World string  `json:"world"`
+	Time  float64 `json:"time"` // s
+}
+
+// returns finds each Return.
+type returns struct {
+	bases map[place]*baseTrack
+	found []foundReturn
+}
+
+type foundReturn struct {
+	epochOf
+	Return
+}
+
+type point struct{ x, y float64 }
+
+func (p point) distanceTo(other point) float64 { return math.Hypot(p.x-other.x, p.y-other.y) }
+
+// baseTrack is a base in its latest epoch.
+type baseTrack struct {
+	epoch  epochOf
+	starts []point // the origin of its odometry, its first position, and those to which it has jumped
+	at     point
+	stamp  float64 // s
+	speed  float64 // m/s
+}
+
+func newReturns() *returns { return &returns{bases: map[place]*baseTrack{}} }
+
+// take takes a message.
+func (r *returns) take(rec *Record, epoch epochOf) {
+	now, isFromBase := odometryOf(rec)
+	if !isFromBase || !hidesResets(rec) {
+		return
+	}
+	at := point{now.pose[0], now.pose[1]}
+	stamp := rec.Header.Timestamp
+	base := r.bases[place{rec.Robot, rec.Header.Addr}]
+	if base == nil || base.epoch != epoch {
+		base = &baseTrack{epoch: epoch, starts: []point{{}, at}, at: at, stamp: stamp}
+		r.bases[place{rec.Robot, rec.Header.Addr}] = base
+	}
+	driven := max(base.speed, now.speed) * math.Abs(stamp-base.stamp)
+	if hasJumped := at.distanceTo(base.at) > leastJump+driven; hasJumped {
+		if slices.ContainsFunc(base.starts, func(start point) bool { return start.distanceTo(at) <= samePlace }) {
+			r.found = append(r.found, foundReturn{epoch, Return{rec.Robot, rec.World, stamp}})
+		} else if len(base.starts) < maxPlaces {
+			base.starts = append(base.starts, at)
+		}
+	}
+	base.at = at
+	base.stamp = stamp
+	base.speed = now.speed
+}
+
+// hidesResets reports whether a message is from a simulator whose resets the recorder could not see.
+func hidesResets(rec *Record) bool {
+	return rec.Device.Driver == "stage" && rec.Device.Annotation.Trial == 0
+}
+
+func (r *returns) addTo(x *Index) {
+	for _, found := range r.found {
+		s := x.segmentOf(found.epochOf)
+		s.Returns = append(s.Returns, found.Return)
+	}
+}
