@@ -31,6 +31,7 @@ type rest struct {
 	epoch      epochOf
 	pose       [4]float64 // the first x, y, z and yaw
 	wasStalled bool
+	wasDriven  bool // when the recording began
 }
 
 // odometryLag is for how long a robot has sent readings without odometry, in s.
@@ -87,11 +88,12 @@ func (l *leadIns) take(rec *Record, epoch epochOf) {
 	l.hasBase[rec.Robot] = true
 	at := place{rec.Robot, rec.Header.Addr}
 	before, isKnown := l.rests[at]
-	if !isKnown && now.isDriven() && epoch.number == 0 && rec.Header.Timestamp <= beganAt+maxOdometryLag {
-		l.wasUnderway[epoch.world] = true
-	}
 	if !isKnown || before.epoch != epoch {
-		before = rest{epoch, now.pose, now.isStalled}
+		isAtStart := epoch.number == 0 && rec.Header.Timestamp <= beganAt+maxOdometryLag
+		before = rest{epoch: epoch, pose: now.pose, wasStalled: now.isStalled, wasDriven: isAtStart && now.isDriven()}
+	}
+	if before.wasDriven && before.isLeftBy(now) {
+		l.wasUnderway[epoch.world] = true
 	}
 	if before.isEndedBy(now) {
 		l.hasMotion[epoch] = true
@@ -102,12 +104,16 @@ func (l *leadIns) take(rec *Record, epoch epochOf) {
 
 // isEndedBy reports whether a base has moved, or tried to. A stall may be left from before the recording.
 func (r rest) isEndedBy(now odometry) bool {
+	return r.isLeftBy(now) || now.isDriven() || now.isStalled && !r.wasStalled
+}
+
+func (r rest) isLeftBy(now odometry) bool {
 	for i := range now.pose {
 		if !(math.Abs(now.pose[i]-r.pose[i]) <= restTolerance) {
 			return true
 		}
 	}
-	return now.isDriven() || now.isStalled && !r.wasStalled
+	return false
 }
 
 func (l *leadIns) followLag(rec *Record, epoch epochOf, isFromBase bool) {

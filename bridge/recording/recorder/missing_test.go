@@ -3,6 +3,7 @@ package recorder
 import (
 	"context"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	"callboard/bridge/recording"
@@ -28,7 +29,7 @@ func TestDropsAtTheEndAreMarked(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	if survey, err := f.Survey(t.Context(), nil); err != nil || survey.Lost != 1 {
+	if survey, err := f.Survey(t.Context(), nil); err != nil || !slices.ContainsFunc(survey.Losses, func(l recording.Loss) bool { return l.Messages == 1 }) {
 		t.Errorf("the survey is %+v (%v), want 1 lost message", survey, err)
 	}
 }

@@ -55,11 +55,11 @@ func TestReplayOfOddTimes(t *testing.T) {
 		spaced []float64
 		told   string
 	}{
-		"runs back":         {[]float64{100, 101, 40, 41, 43}, []float64{0, 1, 1, 2, 4}, ""},
+		"runs back":         {[]float64{100, 101, 40, 41, 43}, []float64{0, 1, 1.01, 2.01, 4.01}, ""}, // a new trial
 		"a little disorder": {[]float64{100, 100.2, 100.1, 100.3}, []float64{0, 0.2, 0.2, 0.3}, ""},
 		"a gap":             {[]float64{0, 1, 601, 602}, []float64{0, 1, 601, 602}, ""},
 		"the clock is set":  {[]float64{5, 6, 1795985319, 1795985320}, []float64{0, 1, 1, 2}, "skipping ahead"},
-		"and set back":      {[]float64{1795985319, 1795985320, 6, 8}, []float64{0, 1, 1, 3}, ""},
+		"and set back":      {[]float64{1795985319, 1795985320, 6, 8}, []float64{0, 1, 1.01, 3.01}, ""},
 		"negative":          {[]float64{-2, -1, 0, 1}, []float64{0, 1, 2, 3}, ""},
 		"all at once":       {[]float64{7, 7, 7}, []float64{0, 0, 0}, ""},
 	} {

@@ -77,7 +77,7 @@ func (q *querier) parametersOf(world string) map[string]any {
 	values := map[string]any{}
 	disputed := map[string]bool{}
 	for _, source := range q.current.Sources {
-		stored := q.parameters.byFile[source.File.Whole()]
+		stored := q.parameters.byFile[source.File]
 		if len(q.current.Sources) > 1 {
 			stored.ofRun = nil // as in recordedTrial
 		}

@@ -47,15 +47,18 @@ func (q *querier) savePlot() error {
 	return chart.SaveTrials(q.plot, q.plotted)
 }
 
-// drawing prepares for the picture; nil if none is asked for.
-func (q *querier) drawing() (*chart.Chart, error) {
+// drawing prepares for the picture; nil if none is asked for. It takes the earlier runs of the series, which have yet to be searched.
+func (q *querier) drawing(earlier []searchedRun) (*chart.Chart, error) {
 	if q.plot == "" {
 		return nil, nil
 	}
 	if err := cmdresults.CheckPlotFile(q.plot); err != nil {
 		return nil, err
 	}
-	c := chart.Config{Query: q.query, Subscriptions: q.asked, Earlier: q.plotted}
+	c := chart.Config{Query: q.query, Subscriptions: q.asked, Earlier: slices.Clip(q.plotted)}
+	if len(earlier) > 0 {
+		c.Earlier = append(c.Earlier, plottedRun{Chart: earlier[0].drawn})
+	}
 	for _, name := range q.names {
 		if text, ok := q.asked[0].Select[name]; ok { // default CSV columns are not plotted
 			c.Values = append(c.Values, chart.Value{Name: name, Expression: text})

@@ -32,7 +32,7 @@ type Recording struct {
 // NewRecording takes a trial of one file, and the survey of that trial.
 func NewRecording(trial runs.Run, survey *recording.Survey) (*Recording, error) {
 	file := trial.Sources[0].File
-	r := &Recording{trial: trial, source: replay.Source{File: file, Survey: survey, SharesTopics: true}}
+	r := &Recording{trial: trial, source: replay.Source{File: file, Survey: survey, SharesTopics: true, Segment: trial.Sources[0].Segment}}
 	r.first = survey.First
 	r.start = survey.First
 	r.leadIn = usualStep.Seconds()

@@ -67,9 +67,6 @@ func TestARestartRepeatsNoState(t *testing.T) {
 			writePose(t, w, float64(i%10), float64(i))
 		}
 	})}
-	if err := replay.AlignTrials(t.Context(), sources); err != nil {
-		t.Fatal(err)
-	}
 	expectChanges(t, viewerOf(t, replay.Config{Sources: sources}), []float64{0, 5, 5})
 }
 

@@ -123,7 +123,7 @@ func TestViewed(t *testing.T) {
 func TestMarks(t *testing.T) {
 	m := &marks{first: 100, apart: 1, newest: map[string]int{}}
 	for i, text := range []string{"100 a", "100.5 a", "100.75 b", "101.25 a", "103 a", "", "99 a"} {
-		if err := m.add(uint64(i), []byte(text)); err != nil {
+		if err := m.add([]byte(text), nil); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -132,7 +132,7 @@ func TestMarks(t *testing.T) {
 		t.Errorf("marks (-want +got):\n%s", diff)
 	}
 	for i := range maxMarks {
-		if err := m.add(uint64(i), fmt.Appendf(nil, "%d c", 200+2*i)); err != nil {
+		if err := m.add(fmt.Appendf(nil, "%d c", 200+2*i), nil); err != nil {
 			t.Fatal(err)
 		}
 	}
