@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"sync"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
 )
@@ -48,7 +49,7 @@ const unknownMemory = 4 << 30
 
 // machineMemory returns the bytes of memory that this process can use: the machine's,
 // or the limit of its control group if that is lower.
-func machineMemory() int64 { return lowestLimit(memlimit.FromSystem, memlimit.FromCgroup) }
+var machineMemory = sync.OnceValue(func() int64 { return lowestLimit(memlimit.FromSystem, memlimit.FromCgroup) })
 
 // lowestLimit returns the lowest limit that a provider reports, or unknownMemory.
 func lowestLimit(providers ...memlimit.Provider) int64 {

@@ -40,49 +40,13 @@ func (w *MCAPWriter) Describe(c *Clip) error {
 	return w.writeDescription("clip", clipMetadata, c)
 }
 
-// writeDescription stores a value as JSON in the named metadata record.
-func (w *MCAPWriter) writeDescription(kind, name string, value any) error {
-	text, err := json.Marshal(value)
-	if err != nil {
-		return fmt.Errorf("run: describing the %s: %w", kind, err)
-	}
-	return w.out.WriteMetadata(mcap.Metadata{Name: name, Metadata: map[string]string{clipKey: string(text)}})
-}
-
-// Clip returns the description of a clip. It returns nil for any other file, and for a clip
-// that has lost its index.
+// Clip returns the description of a clip. It returns nil for any other file.
 func (f *File) Clip() (*Clip, error) {
 	c, err := readMetadata[Clip](f, clipMetadata, "clip")
 	if c != nil && len(c.Events) == 0 {
 		return nil, fmt.Errorf("run: the clip description in %s has no event", f.name)
 	}
 	return c, err
-}
-
-// readMetadata decodes the first metadata record with a name. It returns nil if the index lists none.
-func readMetadata[T any](f *File, name, what string) (*T, error) {
-	if f.format != MCAP {
-		return nil, nil
-	}
-	s, err := f.summary()
-	if s == nil {
-		return nil, err
-	}
-	for _, x := range s.Metadata {
-		if x.Name != name {
-			continue
-		}
-		m, err := s.ReadMetadata(x)
-		if err != nil {
-			return nil, err
-		}
-		var v T
-		if err := json.Unmarshal([]byte(m.Metadata[clipKey]), &v); err != nil {
-			return nil, fmt.Errorf("run: the %s description in %s: %w", what, f.name, err)
-		}
-		return &v, nil
-	}
-	return nil, nil
 }
 
 const (

@@ -21,7 +21,7 @@ func (w *MCAPWriter) DescribeFailure(f *Failure) error {
 	return w.writeDescription("failure", failureMetadata, f)
 }
 
-// Failure returns the stored failure. It returns nil if there is none, or the file has lost its index.
+// Failure returns the stored failure. It returns nil if there is none.
 func (f *File) Failure() (*Failure, error) {
 	return readMetadata[Failure](f, failureMetadata, "failure")
 }

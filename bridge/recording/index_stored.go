@@ -24,12 +24,15 @@ type storedIndex struct {
 
 // storedIndex returns nil unless the file has an index that still describes it.
 func (f *File) storedIndex() *Index {
-	stored, err := readMetadata[storedIndex](f, indexMetadata, "index")
-	if err != nil || stored == nil || stored.Version != indexVersion || !stored.isWhole() {
+	if f.format != MCAP {
 		return nil
 	}
-	summary, _ := f.summary() // readMetadata has needed it
-	if summary == nil || !summary.Complete() || summary.Layout != stored.Seal.Layout {
+	summary, _ := f.summary() // a Reader reports the error
+	if summary == nil || !summary.Complete() {
+		return nil
+	}
+	stored, _ := readMetadata[storedIndex](f, indexMetadata, "index")
+	if stored == nil || stored.Version != indexVersion || stored.Seal.Layout != summary.Layout || !stored.isWhole() {
 		return nil
 	}
 	// Damage can hide a reset, and readers would then give its records to the wrong segments.

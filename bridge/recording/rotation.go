@@ -1,7 +1,6 @@
 package recording
 
 import (
-	"encoding/json"
 	"errors"
 	"io"
 	"os"
@@ -9,7 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"callboard/internal/mcap"
 	"callboard/internal/problem"
 	"callboard/player"
 )
@@ -106,7 +104,7 @@ func recordedName(path string) string { return TrimCompression(filepath.Base(pat
 
 func (f *File) readRotation() *rotation {
 	r := &rotation{file: f, head: f.readPartHead()}
-	if stored := f.readStoredPart(); stored != nil {
+	if stored, _ := readMetadata[Part](f, partMetadata, "part"); stored != nil { // later readers report any damage
 		r.Part = *stored
 		r.isLast = r.Next == ""
 	} else if seal := f.seal(); seal.isSealed {
@@ -118,37 +116,6 @@ func (f *File) readRotation() *rotation {
 		}
 	}
 	return r
-}
-
-// readStoredPart returns the Part of an MCAP file, or nil. Without an index, it reads the
-// whole file. Later readers report any damage.
-func (f *File) readStoredPart() (part *Part) {
-	if f.format != MCAP {
-		return nil
-	}
-	if index, _ := f.summary(); index != nil {
-		part, _ = readMetadata[Part](f, partMetadata, "part")
-		return part
-	}
-	in, err := f.stream()
-	if err != nil {
-		return nil
-	}
-	r, err := mcap.NewReader(mcap.ReaderConfig{R: in, Name: f.name, Metadata: func(m *mcap.Metadata) error {
-		var stored Part
-		if m.Name == partMetadata && json.Unmarshal([]byte(m.Metadata[clipKey]), &stored) == nil {
-			part = &stored
-		}
-		return nil
-	}})
-	if err != nil {
-		return nil
-	}
-	defer r.Close()
-	for err == nil || errors.As(err, new(*problem.Problem)) {
-		_, err = r.Next()
-	}
-	return part
 }
 
 // position returns the present name of the recording's first part, and the number of this one.

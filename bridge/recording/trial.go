@@ -47,7 +47,7 @@ func (w *MCAPWriter) DescribeTrial(t *Trial) error {
 	return w.writeDescription("trial", trialMetadata, t)
 }
 
-// Trial returns the stored trial. It returns nil if there is none, or the file has lost its index.
+// Trial returns the stored trial. It returns nil if there is none.
 func (f *File) Trial() (*Trial, error) {
 	return readMetadata[Trial](f, trialMetadata, "trial")
 }

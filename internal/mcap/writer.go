@@ -7,6 +7,7 @@ import (
 	"hash/crc32"
 	"io"
 	"math"
+	"sync"
 
 	"github.com/klauspost/compress/zstd"
 )
@@ -55,6 +56,27 @@ type Writer struct {
 	metadata  []MetadataIndex
 }
 
+// writerMemory is what a closed Writer leaves to the next. Growing it anew takes a fifth of the CPU time of a short recording.
+type writerMemory struct {
+	encoder zstdEncoder
+	buf     []byte
+	records [groups][]byte
+}
+
+var spareMemory = sync.Pool{New: func() any { return &writerMemory{} }}
+
+// releaseMemory follows the last Flush.
+func (w *Writer) releaseMemory() {
+	spare := &writerMemory{encoder: w.encoder, buf: w.buf}
+	w.encoder = nil
+	w.buf = nil
+	for i := range w.chunks {
+		spare.records[i] = w.chunks[i].records
+		w.chunks[i].records = nil
+	}
+	spareMemory.Put(spare)
+}
+
 // NewWriter makes a Writer and writes the file's beginning.
 func NewWriter(c WriterConfig) (*Writer, error) {
 	if c.W == nil {
@@ -69,19 +91,24 @@ func NewWriter(c WriterConfig) (*Writer, error) {
 	if c.ChunkSize < 0 || c.ChunkSize > 1<<30 {
 		return nil, fmt.Errorf("mcap: chunks of %d bytes, expected up to %d", c.ChunkSize, 1<<30)
 	}
-	w := &Writer{w: c.W, size: c.ChunkSize}
+	spare := spareMemory.Get().(*writerMemory)
+	w := &Writer{w: c.W, size: c.ChunkSize, buf: spare.buf}
 	switch c.Compression {
 	case "", Zstd:
-		encoder, err := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1), zstd.WithEncoderCRC(false)) // the chunk has a CRC
-		if err != nil {
-			return nil, fmt.Errorf("mcap: %w", err)
+		w.encoder = spare.encoder
+		if w.encoder == nil {
+			encoder, err := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1), zstd.WithEncoderCRC(false)) // the chunk has a CRC
+			if err != nil {
+				return nil, fmt.Errorf("mcap: %w", err)
+			}
+			w.encoder = encoder
 		}
-		w.encoder = encoder
 	case None:
 	default:
 		return nil, fmt.Errorf("mcap: compression %q, expected %q or %q", c.Compression, Zstd, None)
 	}
 	for i := range w.chunks {
+		w.chunks[i].records = spare.records[i]
 		w.chunks[i].indexes = map[uint16]*messageIndex{}
 	}
 	w.buf = append(w.buf[:0], Magic...)
@@ -257,9 +284,7 @@ func (w *Writer) Close() error {
 	if err := w.Flush(); err != nil {
 		return err
 	}
-	if w.encoder != nil {
-		w.encoder.Close()
-	}
+	defer w.releaseMemory()
 	w.buf = appendRecord(w.buf[:0], opDataEnd, func(b []byte) []byte { return appendU32(b, w.crc) })
 	if err := w.flushBuf("the end of the data"); err != nil {
 		return err

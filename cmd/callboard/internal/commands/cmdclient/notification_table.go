@@ -18,7 +18,8 @@ import (
 type NotificationTable struct {
 	Columns     []string // the names of the selected values
 	HasReadings bool     // a column holds the whole reading as JSON
-	File        string   // the value of a last column, "file"; "": no such column
+	File        string   // the value of a column "file"; "": no such column
+	LastColumns []string // end the header; the caller adds their cells to each row
 
 	DefersValues bool // rows keep the selected values as JSON, for a WideTable
 }
@@ -34,6 +35,9 @@ func (t NotificationTable) AppendHeader(dst []byte) []byte {
 	}
 	if t.File != "" {
 		dst = append(dst, ",file"...)
+	}
+	for _, name := range t.LastColumns {
+		dst = AppendCell(append(dst, ','), safetext.Cell(name))
 	}
 	return append(dst, '\n')
 }

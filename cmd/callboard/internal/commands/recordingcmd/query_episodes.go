@@ -20,7 +20,7 @@ type episodeRow struct {
 	Ongoing  bool                    `json:"ongoing,omitempty"`
 	Values   map[string]*query.Range `json:"values,omitempty"` // null without a finite value
 	File     string                  `json:"file,omitempty"`
-	Trial    int                     `json:"trial,omitempty"` // from 1, if there are several
+	Trial    *int                    `json:"trial,omitempty"` // see trialNumber
 	runValues
 }
 
@@ -91,7 +91,7 @@ func (q *querier) printEpisodes() (err error) {
 			cells = append(cells, &row.Blind)
 		}
 		if q.hasTrials {
-			cells = append(cells, row.Trial)
+			cells = append(cells, *row.Trial)
 		}
 		err = cmp.Or(err, out.add(row, row.runValues, cells...))
 	}

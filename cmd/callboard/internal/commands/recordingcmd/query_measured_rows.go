@@ -51,7 +51,7 @@ func (q *querier) printRows(out *cmdresults.ResultRows) error {
 			cells = append(cells, experiment.ArrivalCells(experiment.Goals(m.rules), row.rules)...)
 		}
 		if q.hasTrials && !out.IsTable() { // last, because scripts may count the columns
-			cells = append(cells, experiment.Cell{Name: trialColumn, Value: row.Trial})
+			cells = append(cells, experiment.Cell{Name: trialColumn, Value: *row.Trial})
 		}
 		if m.study.hasSeveral() && !out.IsTable() {
 			cells = append(cells, experimentCell(row.Experiment))
@@ -85,7 +85,7 @@ func (r *recordedRun) identityCells(parameters []string) []experiment.Cell {
 // those of run's table if run made a recording.
 func (q *querier) tableIdentityCells(r *recordedRun, parameters []string) (cells []experiment.Cell) {
 	if q.hasTrials {
-		cells = append(cells, cmdresults.Heading(trialColumn, r.Trial))
+		cells = append(cells, cmdresults.Heading(trialColumn, *r.Trial))
 	}
 	if q.apart && q.several {
 		cells = append(cells, experiment.Cell{Name: "file", Value: r.File})

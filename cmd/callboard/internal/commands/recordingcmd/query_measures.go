@@ -31,7 +31,6 @@ type queryMeasures struct {
 	plot      string // its file, or ""
 	study     study
 	rules     []judge.Rule
-	motions   reportedMotions // of the run that is being searched
 	rows      []measuredRow
 	verdicts  []string // a line for each rule and run
 }
@@ -47,7 +46,7 @@ type measuredRow struct {
 // recordedRun identifies a run in a row.
 type recordedRun struct {
 	File       string         `json:"file"`
-	Trial      int            `json:"trial,omitempty"` // from 1, if there are several
+	Trial      *int           `json:"trial,omitempty"` // see trialNumber
 	World      string         `json:"world"`
 	Parameters map[string]any `json:"parameters"`
 	Seed       *uint64        `json:"seed"`                 // nil unless run made the recording
@@ -56,6 +55,7 @@ type recordedRun struct {
 	Experiment int            `json:"experiment,omitempty"` // from 1, if there are several
 	Source     string         `json:"source"`               // of distance and collisions
 
+	isUnderway       bool // it is no trial; see recording.Underway
 	namesRobotsWorld bool // World is empty, or only names the file that several worlds were made from
 }
 
@@ -227,6 +227,7 @@ func (q *querier) outcomeOf(v *judge.Verdict, isSimulated bool) judge.Outcome {
 // one. The simulator's counts apply only to the whole recording.
 func (q *querier) identifyRun(trial *recording.Trial) (recordedRun, map[string]reportedMotion) {
 	identity := recordedRun{Trial: q.trialNumber(), World: q.scenario.Name, Source: fromReadings}
+	identity.isUnderway = q.current.Kind == recording.Underway
 	if trial != nil {
 		identity.World = trial.World
 		identity.Seed = &trial.Seed
@@ -239,8 +240,8 @@ func (q *querier) identifyRun(trial *recording.Trial) (recordedRun, map[string]r
 		}
 		return identity, motions
 	}
-	for _, robot := range sorting.Keys(q.measures.motions) {
-		reported := q.measures.motions[robot]
+	for _, robot := range sorting.Keys(q.motions) {
+		reported := q.motions[robot]
 		if reported.started {
 			motions[robot] = *reported
 		}

@@ -30,11 +30,12 @@ const (
 
 // queryOutput prints notifications.
 type queryOutput struct {
-	env      *cmdutil.Env
-	kind     int
-	several  bool     // there are several conditions
-	columns  []string // of a table: what is selected
-	readings bool     // of a table: the readings are its last column
+	env         *cmdutil.Env
+	kind        int
+	several     bool     // there are several conditions
+	columns     []string // of a table: what is selected
+	readings    bool     // of a table: the readings follow those
+	lastColumns []string // of a table: see originColumns
 
 	file    string // of the first run; "" if there is only one
 	written uint64 // notifications of earlier searches
@@ -52,6 +53,11 @@ type queryOutput struct {
 func (o *queryOutput) begin() error {
 	if o.kind == printNothing {
 		return nil
+	}
+	if o.kind == printCSV {
+		if err := o.table(o.file).CheckColumns(); err != nil {
+			return err
+		}
 	}
 	o.live = o.env.Terminal(o.env.Stdout)
 	out := o.env.Stdout
@@ -154,7 +160,7 @@ func (o *queryOutput) end() error {
 }
 
 func (o *queryOutput) table(file string) cmdclient.NotificationTable {
-	return cmdclient.NotificationTable{Columns: o.columns, HasReadings: o.readings, File: file, DefersValues: o.isWide}
+	return cmdclient.NotificationTable{Columns: o.columns, HasReadings: o.readings, File: file, LastColumns: o.lastColumns, DefersValues: o.isWide}
 }
 
 func appendCell(dst []byte, text string) []byte { return cmdclient.AppendCell(dst, text) }

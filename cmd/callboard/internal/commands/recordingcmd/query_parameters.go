@@ -111,7 +111,9 @@ type runValues struct {
 }
 
 // namesRuns reports whether such rows have runValues, since they can be from different runs.
-func (q *querier) namesRuns() bool { return q.several || q.hasTrials || q.perWorld }
+func (q *querier) namesRuns() bool {
+	return q.several || q.hasTrials || q.origins.hasTrials || q.perWorld
+}
 
 // valuesOf returns the runValues of a world of the current run.
 func (q *querier) valuesOf(world string) (values runValues) {

@@ -96,7 +96,7 @@ type RuleRow struct {
 	File    string        `json:"file,omitempty"`    // if there are several
 	World   string        `json:"world,omitempty"`   // with --per-world
 	runValues
-	Trial    int     `json:"trial,omitempty"` // from 1, if there are several
+	Trial    *int    `json:"trial,omitempty"` // see trialNumber
 	Name     string  `json:"name"`
 	Coverage float64 `json:"coverage"`
 	// Rules has all rules of a run, in the run's last row. A row of its own would not be one
@@ -122,8 +122,8 @@ func (row RuleRow) line(coverage judge.Coverage) string {
 			line += ", " + cell.Name + "=" + cell.Text()
 		}
 	}
-	if row.Trial > 0 {
-		line += fmt.Sprintf(", trial %d", row.Trial)
+	if row.Trial != nil {
+		line += ", " + trialName(*row.Trial)
 	}
 	return line + ")"
 }

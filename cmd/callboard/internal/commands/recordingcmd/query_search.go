@@ -49,9 +49,6 @@ func (q *querier) run(ctx context.Context, files []string) error {
 		return err
 	}
 	q.several = len(q.files) > 1 || q.perFile
-	if q.perWorld || q.measures != nil {
-		q.readParameters()
-	}
 	ranged, err := q.resolveRanges(ctx, all)
 	if err != nil {
 		return err
@@ -157,6 +154,7 @@ func (q *querier) prepare(ctx context.Context, earlier []searchedRun) (c search.
 		return c, nil
 	}
 	q.out.connect(&c, q.label())
+	q.addOrigins(&c)
 	if q.drawn, err = q.drawing(earlier); err != nil {
 		return c, err
 	}
@@ -240,7 +238,6 @@ func (q *querier) report(ctx context.Context, result *search.Result) (err error)
 	case !q.judges:
 		return nil
 	case q.measures != nil:
-		q.measures.motions = q.motions
 		err = q.addMeasured(ctx, result, parts, q.states)
 	default:
 		err = q.printVerdicts(ctx, parts, q.states)

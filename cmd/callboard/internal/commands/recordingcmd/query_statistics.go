@@ -95,6 +95,9 @@ func (q *querier) groupRows() (groups []*rowGroup) {
 	var worlds []string
 	for i := range m.rows {
 		row := &m.rows[i]
+		if row.isUnderway {
+			continue
+		}
 		combination := combinationOf(parameters, row.Parameters)
 		key := groupKey{experiment: row.Experiment, parameters: fmt.Sprintf("%q", []experiment.Parameter(combination)), robot: row.Robot}
 		if !q.perWorld {

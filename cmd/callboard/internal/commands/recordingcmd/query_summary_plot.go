@@ -1,6 +1,7 @@
 package recordingcmd
 
 import (
+	"cmp"
 	"slices"
 
 	"callboard/cmd/callboard/internal/commands/cmdresults"
@@ -26,7 +27,7 @@ func (q *querier) saveSummaryPlot() error {
 		s.Combination = slices.Concat(g.combination, combinationOf(differences, g.keyValues()))
 		plot.Summaries = append(plot.Summaries, s)
 		for _, row := range g.rows {
-			runs[recordedRunKey{row.File, row.World, row.Trial}] = true
+			runs[recordedRunKey{row.File, row.World, *cmp.Or(row.Trial, new(0))}] = true
 		}
 	}
 	if slices.Contains(differences, "world") {

@@ -30,12 +30,16 @@ func (q *querier) reportsByTrial() bool {
 // divideTrials returns those trials of the current run that the query selects. A time in which the robots rest is among
 // them only if a rule must be tested in it.
 func (q *querier) divideTrials(find findTrials) ([]runs.Run, error) {
-	if !q.reportsByTrial() {
+	if !q.reportsByTrial() && !q.csv {
 		return []runs.Run{q.current}, nil
 	}
 	segments, err := find()
 	if err != nil {
 		return nil, err
+	}
+	q.origins.add(segments)
+	if !q.reportsByTrial() {
+		return []runs.Run{q.current}, nil
 	}
 	for _, segment := range segments {
 		noteNoTrial(q.env, "callboard query: ", segment, segments)
@@ -152,6 +156,11 @@ func (q *querier) selectTrials(trials []runs.Run) []runs.Run {
 	if selected == nil {
 		return trials
 	}
+	if !slices.ContainsFunc(selected, func(r runs.Run) bool { return r.Kind == recording.Attempt }) { // or nothing would be judged
+		for i := range selected {
+			selected[i].Kind = recording.Attempt
+		}
+	}
 	if skipped != nil {
 		q.env.Say(q.env.Stderr, "callboard query: --robot, --from or --to leaves out these trials: %s", strings.Join(skipped, ", "))
 	}
@@ -171,12 +180,20 @@ func (q *querier) isInRange(trial runs.Run) bool {
 	return len(trial.Spans) == 0 // without readings, it must not be left out silently
 }
 
-// trialNumber returns the number of the current trial, or 0 if results do not name it.
-func (q *querier) trialNumber() int {
+// trialNumber returns the number of the current trial, or nil if results do not name it. The time in which
+// robots were underway before the first reset has 0.
+func (q *querier) trialNumber() *int {
 	if !q.hasTrials {
-		return 0
+		return nil
 	}
-	return q.current.Trial
+	return new(q.current.Trial)
+}
+
+func trialName(number int) string {
+	if number == 0 {
+		return "before trial 1"
+	}
+	return fmt.Sprintf("trial %d", number)
 }
 
 func (q *querier) trialCell() string { return strconv.Itoa(q.current.Trial) }
@@ -192,7 +209,7 @@ func (q *querier) withTrial(cells []string, trial string) []string {
 // title names the current run for people, if there are several.
 func (q *querier) title() string {
 	if q.hasTrials {
-		return fmt.Sprintf("%s, trial %d", q.current.Name(), q.current.Trial)
+		return q.current.Name() + ", " + trialName(q.current.Trial)
 	}
 	return q.label()
 }

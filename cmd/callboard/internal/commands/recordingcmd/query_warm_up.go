@@ -41,7 +41,7 @@ func (q *querier) measureFrom(ctx context.Context) func(world string) float64 {
 
 // checkWarmUp follows a search whose highest time was last. It fails unless some world outlasts the warm-up.
 func (q *querier) checkWarmUp(last float64) error {
-	if q.warmUp == 0 || q.current.Kind == recording.Underway {
+	if q.warmUp == 0 || q.current.Kind == recording.Underway || q.currentAbort() != nil {
 		return nil
 	}
 	isSimulated := q.isSimulated()

@@ -33,12 +33,7 @@ func TestStoredIndexChangesNoAnswer(t *testing.T) {
 		random := rand.New(rand.NewPCG(seed, 1))
 		faults := []float64{0, 0.001, 0.01}[seed%3]
 		content := studytest.MCAP(studytest.Config{Seed: seed, Worlds: 1 + random.IntN(2), Steps: 600, Faults: faults, HasArrivals: random.IntN(2) == 0})
-		var packed bytes.Buffer
-		z := gzip.NewWriter(&packed)
-		if _, err := z.Write(content); err != nil || z.Close() != nil {
-			t.Fatal(err)
-		}
-		files := []string{saveStudy(t, content), saveStudy(t, studytest.WithoutIndex(content)), saveStudy(t, packed.Bytes())}
+		files := []string{saveStudy(t, content), saveStudy(t, studytest.WithoutIndex(content)), saveStudy(t, compressed(t, content))}
 		from := random.IntN(62)
 		bounds := fmt.Sprintf("--from @%d --to @%d", from, from+1+random.IntN(5))
 		for _, command := range []string{
@@ -57,7 +52,7 @@ func TestStoredIndexChangesNoAnswer(t *testing.T) {
 				code, stdout, stderr := commandtest.RunProgram(t.Context(), strings.Fields(strings.Replace(command, "FILE", file, 1))...)
 				answers = append(answers, strings.ReplaceAll(fmt.Sprint(code, " ", stdout, stderr), file, "FILE"))
 			}
-			if len(slices.Compact(slices.Clone(answers))) > 1 || strings.Contains(answers[0], "--help") {
+			if len(slices.Compact(slices.Clone(answers))) > 1 || strings.HasPrefix(answers[0], "2 callboard query") {
 				t.Fatalf("seed %d, %s:\nstored: %s\nfresh: %s\ncompressed: %s", seed, command, answers[0], answers[1], answers[2])
 			}
 		}
@@ -102,12 +97,13 @@ func TestTimeInWhichRobotsAreUnderwayIsNoTrial(t *testing.T) {
 		return p.end()
 	}
 	files := record(3)
-	expectQuery(t, files, "--per-robot --summary", `^0 ROBOT +RUNS .*\na +3 +0 +0\.20 (?s:.*)already moving before the first reset, so @0.100 to @1.100 is not a trial`)
+	expectQuery(t, files, "--per-robot --summary", `^0 ROBOT +RUNS .*\na +3 +0 .* 0\.2 \[0\.2, 0\.2\]\n(?s:.*)already moving before the first reset, so @0.100 to @1.100 is not a trial`)
 	expectQuery(t, files, "--per-robot", `^0 TRIAL .*\n +0 +a +0\.400 .*\n +1 +a +0\.200 .*\n +2 .*\n +3 `)
 	expectQuery(t, files, "--eventually position.speed<0.2", `^0 skip .*before trial 1\)\n(pass .*trial [123]\)\n){3}`)
 	expectQuery(t, files, "--eventually position.speed<0.2 --json", `^0 \{.*"outcome":"skip".*"trial":0,`)
 	expectQuery(t, files, "--never position.x>6", `^1 fail .*before trial 1\)\n(pass .*\n){3}`)
 	expectQuery(t, files, "--never position.x>6 --summary", `^1 RUNS +PASSED .*\n +3 +3 (?s:.*)fail .*before trial 1\)`)
+	expectQuery(t, files, "--eventually position.speed<0.2 --to @1", `^1 fail .*before trial 1\)\n`)
 	expectQuery(t, record(0), "--eventually position.speed<0.2", `^1 fail .*100 %\)\n$`)
 }
 
@@ -149,5 +145,27 @@ func TestReadingsInCSVHaveTheirTrial(t *testing.T) {
 		t.Fatal(stderr)
 	}
 	study, _ := filepath.Glob(filepath.Join(folder, "*.mcap"))
-	expectQuery(t, study, "--select position.x --robot r0 --csv", `^0 .*,position.x,file,seed,GAIN\n(.*\.mcap,7,0.5\n){2}(.*\.mcap,8,0.5\n){2}`)
+	expectQuery(t, study, "--select position.x --robot r0 --csv", `^0 .*,position.x,file,GAIN,seed\n(.*\.mcap,0.5,7\n){2}(.*\.mcap,0.5,8\n){2}`)
+}
+
+func TestCompressedRecordingOfACrashIsAnError(t *testing.T) {
+	folder := t.TempDir()
+	commandtest.RunProgram(t.Context(), "run", "cave", "--controller", "exit 3", "--seeds", "1-2", "--record", folder)
+	content, err := os.ReadFile(filepath.Join(folder, "cave-seed-1.mcap"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	expectQuery(t, []string{saveStudy(t, compressed(t, content))}, neverStalls, `^1 error .*status 3`)
+	commandtest.RunProgram(t.Context(), "run", "cave", "--wander", "--duration", "1", "--seeds", "3", "--record", folder)
+	files := []string{filepath.Join(folder, "cave-seed-2.mcap"), filepath.Join(folder, "cave-seed-3.mcap")}
+	expectQuery(t, files, neverStalls, `^1 error .*seed-2.*\npass .*seed-3`)
+}
+
+func compressed(t *testing.T, content []byte) []byte {
+	var packed bytes.Buffer
+	z := gzip.NewWriter(&packed)
+	if _, err := z.Write(content); err != nil || z.Close() != nil {
+		t.Fatal(err)
+	}
+	return packed.Bytes()
 }

@@ -173,7 +173,7 @@ func (t trialRuns) add(segment *recording.Segment, parts []search.Source) {
 	r.Spans.Add(segment.Spans)
 	maps.Copy(r.LiveNumbers, segment.LiveNumbers)
 	for _, jump := range segment.Returns {
-		jump.Robot = nameIn(parts[0], jump.Robot)
+		jump.Robot = parts[0].NameOf(jump.Robot)
 		r.Returns = append(r.Returns, jump)
 	}
 	isWhole := len(segment.Index().Segments) == 1
