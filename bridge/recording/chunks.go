@@ -85,7 +85,7 @@ type rhythm struct {
 }
 
 // noteChunk takes a message of an MCAP file, before its sender does. isFirst says that it is the first of its device.
-func (s *surveyor) noteChunk(rec *Record, from *sender, isFirst bool) {
+func (s *Surveyor) noteChunk(rec *Record, from *sender, isFirst bool) {
 	stamp := rec.Header.Timestamp
 	if count := len(s.out.Chunks); count == 0 || s.out.Chunks[count-1].Offset != rec.Offset {
 		s.endChunk()
@@ -107,7 +107,7 @@ func (s *surveyor) noteChunk(rec *Record, from *sender, isFirst bool) {
 }
 
 // endChunk notices the devices that have fallen silent.
-func (s *surveyor) endChunk() {
+func (s *Surveyor) endChunk() {
 	if len(s.out.Chunks) == 0 {
 		return
 	}

@@ -12,7 +12,7 @@ import (
 // indexer makes an Index in one pass. Only the end shows which epochs are trials, so it collects its facts by epoch.
 type indexer struct {
 	index    Index
-	part     *surveyor
+	part     *Surveyor
 	restarts restarts
 	resets   resetMarks
 	gaps     *trialGaps
@@ -54,19 +54,19 @@ func newIndexer(f *File) *indexer {
 
 func (x *indexer) beginPart(f *File) {
 	x.endPart()
-	x.part = newSurveyor(f)
+	x.part = NewSurveyor(f)
 	x.index.starts = append(x.index.starts, x.restarts.clone())
 }
 
 func (x *indexer) endPart() {
 	if x.part != nil {
-		x.index.Parts = append(x.index.Parts, x.part.end())
+		x.index.Parts = append(x.index.Parts, x.part.End())
 		x.timeline.endPart()
 	}
 }
 
 func (x *indexer) take(rec *Record) {
-	x.part.add(rec)
+	x.part.Add(rec)
 	number, isRefuted := x.restarts.take(rec)
 	if rec.isBetweenTrials() {
 		return

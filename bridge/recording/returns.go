@@ -75,7 +75,7 @@ func (r *returns) take(rec *Record, epoch epochOf) {
 
 // hidesResets reports whether a message is from a simulator whose resets the recorder could not see.
 func hidesResets(rec *Record) bool {
-	return rec.Device.Driver == "stage" && rec.Device.Annotation.Trial == 0
+	return rec.Device.Driver == "stage" && !rec.Device.Annotation.ReportsResets && rec.Device.Annotation.Trial == 0
 }
 
 func (r *returns) addTo(x *Index) {

@@ -27,6 +27,9 @@ func (r *Recorder) begin() error {
 	if err := w.BeginPart(r.name); err != nil {
 		return err
 	}
+	if err := w.NoteWorld(r.config.World); err != nil {
+		return err
+	}
 	r.writer, r.part, r.name = w, p, name
 	for _, robot := range r.order {
 		s := r.sessions[robot]

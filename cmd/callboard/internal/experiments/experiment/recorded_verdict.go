@@ -26,8 +26,7 @@ type recordedVerdict struct {
 	warnings []string
 	err      error
 
-	problems  int
-	isDamaged bool
+	problems int
 }
 
 // compile returns the query of the rules and measures. Without any, it has a measure that
@@ -68,7 +67,6 @@ func (v *recordedVerdict) judge(ctx context.Context, c *Config) error {
 	sources := c.Recording.trial.Sources
 	for _, p := range search.Incomplete(sources) {
 		v.noteProblem(p)
-		v.isDamaged = true
 	}
 	asked := search.Config{Sources: sources, Query: q, Problem: v.noteProblem, OnlyQuery: true}
 	if rules := c.Scenario.Config.Rules; len(rules) > 0 {
@@ -86,18 +84,18 @@ func (v *recordedVerdict) judge(ctx context.Context, c *Config) error {
 	if err != nil {
 		return err
 	}
-	if v.isDamaged && len(result.Verdict.Rules) > 0 {
+	if result.IsDamaged && len(result.Verdict.Rules) > 0 {
 		if err := result.ApplyDamage(sources, false, c.MinCoverage); err != nil {
 			return err
 		}
 	}
 	search.RefuseLosses(&result.Verdict, result.Losses)
+	c.Recording.trial.Correct(&result.Verdict, q)
 	v.keep(c, result)
 	return nil
 }
 
 func (v *recordedVerdict) noteProblem(p *problem.Problem) {
-	v.isDamaged = v.isDamaged || recording.IsDamage(p)
 	v.problems++
 	if v.problems <= maxFileProblems {
 		v.warnings = append(v.warnings, warningTexts(problem.List{*p})...)

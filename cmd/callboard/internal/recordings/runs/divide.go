@@ -173,6 +173,9 @@ func (t trialRuns) add(segment *recording.Segment, parts []search.Source) {
 	r.Spans.Add(segment.Spans)
 	maps.Copy(r.LiveNumbers, segment.LiveNumbers)
 	for _, jump := range segment.Returns {
+		if described, _ := parts[0].File.Trial(); described != nil { // run has made it, as one trial
+			break
+		}
 		jump.Robot = parts[0].NameOf(jump.Robot)
 		r.Returns = append(r.Returns, jump)
 	}

@@ -66,12 +66,12 @@ func (k *Checker) bag(name string) {
 	switch {
 	case err != nil:
 		k.fault(name, err)
-	case s.messages == 0 && f.TimingTopics() != nil && slices.ContainsFunc(topics, hasValues):
+	case s.Messages == 0 && f.TimingTopics() != nil && slices.ContainsFunc(topics, hasValues):
 		k.note(name, "ROS bag without sensor readings; conditions can read its topics with topic(\"NAME\")")
-	case s.messages == 0:
+	case s.Messages == 0:
 		k.report(problem.Problem{Place: problem.Place{File: name}, Warning: true, Message: "the bag contains no readings; " + bagTypes})
 	default:
-		k.note(name, "ROS bag with %s of %s, %.3f to %.3f s", phrase.Plural(s.messages, "reading"), phrase.Plural(len(s.robots), "robot"), s.first, s.last)
+		k.note(name, "ROS bag with %s of %s, %.3f to %.3f s", phrase.Plural(int(s.Messages), "reading"), phrase.Plural(len(s.Robots), "robot"), s.First, s.Last)
 	}
 	for _, t := range topics {
 		k.topic(name, t)
@@ -88,13 +88,13 @@ func (k *Checker) bag(name string) {
 }
 
 // bagReadings counts the readings and reports the problems.
-func (k *Checker) bagReadings(f *recording.File) (*runSurvey, error) {
+func (k *Checker) bagReadings(f *recording.File) (*recording.Survey, error) {
 	r, err := f.Reader(recording.Options{})
 	if err != nil {
 		return nil, err
 	}
 	defer r.Close()
-	s, c := &runSurvey{devices: map[string]*logged{}, robots: map[string]bool{}}, &container{k: k}
+	s, c := newRunSurvey(f), &container{k: k}
 	for {
 		rec, err := r.Next()
 		switch p, ok := errors.AsType[*problem.Problem](err); {
@@ -104,7 +104,7 @@ func (k *Checker) bagReadings(f *recording.File) (*runSurvey, error) {
 			if c.problems > maxReported {
 				k.note(f.Name(), "%s more", phrase.Plural(c.problems-maxReported, "problem"))
 			}
-			return s, nil
+			return s.End(), nil
 		case err != nil:
 			return nil, err
 		default:

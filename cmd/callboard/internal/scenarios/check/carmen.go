@@ -57,7 +57,7 @@ func (k *Checker) carmen(f *recording.File) {
 		return
 	}
 	defer r.Close()
-	s, c := &runSurvey{devices: map[string]*logged{}, robots: map[string]bool{}}, &container{k: k}
+	s, c := newRunSurvey(f), &container{k: k}
 	for rec, err := r.Next(); err != io.EOF; rec, err = r.Next() {
 		if p, ok := errors.AsType[*problem.Problem](err); ok {
 			c.problem(*p)
@@ -71,10 +71,10 @@ func (k *Checker) carmen(f *recording.File) {
 	if c.problems > maxReported {
 		k.note(name, "%s more", phrase.Plural(c.problems-maxReported, "problem"))
 	}
-	if s.messages == 0 {
+	if survey := s.End(); survey.Messages == 0 {
 		k.report(problem.Problem{Place: problem.Place{File: name}, Warning: true, Message: "the CARMEN log contains no scans or odometry"})
 	} else {
-		k.note(name, "CARMEN log with %s, %.3f to %.3f s", phrase.Plural(s.messages, "reading"), s.first, s.last)
+		k.note(name, "CARMEN log with %s, %.3f to %.3f s", phrase.Plural(int(survey.Messages), "reading"), survey.First, survey.Last)
 	}
 	for _, note := range r.Notes() {
 		k.more(name, "%s", note)

@@ -65,7 +65,7 @@ func (k *Checker) log(name string) {
 			if hasReset {
 				k.reportTrials(name)
 			}
-			k.reportLosses(name, &losses)
+			k.reportLosses(name, losses.All())
 			if s.scans && s.errors == 0 && opened != nil {
 				k.geometry(opened)
 			}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"strings"
-	"time"
 
 	"callboard/bridge/extensions/ros/bags"
 	"callboard/bridge/recording"
@@ -33,22 +32,25 @@ func (k *Checker) recordedRun(name string) {
 		return
 	}
 	defer r.Close()
-	s := &runSurvey{devices: map[string]*logged{}, robots: map[string]bool{}, isBinary: true}
+	s := newRunSurvey(f)
+	s.isBinary = true
 	for {
 		rec, err := r.Next()
 		var p *problem.Problem
 		switch {
 		case err == io.EOF:
-			s.summarize(k, name)
+			survey := s.End()
+			k.summarize(name, survey)
+			k.devices(name, s.devices)
 			if s.hasReset {
 				k.reportTrials(name)
 			}
-			if s.bare {
-				k.geometry(f)
+			if p := GeometryProblem(f, survey); p != nil {
+				k.report(*p)
 			}
 			k.recordedWorld(name, f)
 			k.clip(name, f)
-			k.reportLosses(name, &s.losses)
+			k.reportLosses(name, survey.Losses)
 			for _, topic := range f.Objects() {
 				k.report(problem.Problem{Place: problem.Place{File: name}, Binary: true, Warning: true, Message: ObjectsOnly(topic)})
 			}
@@ -67,31 +69,21 @@ func (k *Checker) recordedRun(name string) {
 	}
 }
 
-// runSurvey summarizes the contents of a recording.
+// runSurvey counts the readable messages of a recording by kind, beside its survey.
 type runSurvey struct {
-	robots        map[string]bool
-	devices       map[string]*logged
-	messages      int
-	losses        recording.Losses
-	first, last   float64
-	begin, ending time.Time
-	pauses        recording.Pauses
-	isBinary      bool
-	hasReset      bool
-	bare          bool // a sonar or ranger message may lack its geometry
+	*recording.Surveyor
+	devices  map[string]*logged
+	pauses   recording.Pauses
+	isBinary bool
+	hasReset bool
+}
+
+func newRunSurvey(f *recording.File) *runSurvey {
+	return &runSurvey{Surveyor: recording.NewSurveyor(f), devices: map[string]*logged{}}
 }
 
 func (s *runSurvey) add(k *Checker, file string, rec *recording.Record) {
-	s.losses.Add(rec)
-	if rec.Cause != recording.NoAnswer {
-		s.robots[rec.Robot] = true
-	}
-	if s.begin.IsZero() {
-		s.begin = rec.Logged
-	}
-	if rec.Logged.After(s.ending) {
-		s.ending = rec.Logged
-	}
+	s.Add(rec)
 	if rec.Kind != recording.Data {
 		return
 	}
@@ -101,12 +93,6 @@ func (s *runSurvey) add(k *Checker, file string, rec *recording.Record) {
 		pause.Binary = s.isBinary
 		k.report(*pause)
 	}
-	s.bare = s.bare || needsGeometry(h.Interf) && rec.Device.Geometry == nil || h.Interf == player.InterfaceRanger && rec.Device.Config == nil
-	if s.messages == 0 {
-		s.first, s.last = h.Timestamp, h.Timestamp
-	}
-	s.messages++
-	s.first, s.last = min(s.first, h.Timestamp), max(s.last, h.Timestamp)
 	device := fmt.Sprintf("%s %s", rec.Robot, rec.Device.Addr)
 	d := s.devices[device]
 	if d == nil {
@@ -122,19 +108,18 @@ func (s *runSurvey) add(k *Checker, file string, rec *recording.Record) {
 	}
 }
 
-func (s *runSurvey) summarize(k *Checker, name string) {
+func (k *Checker) summarize(name string, s *recording.Survey) {
 	const layout = "2006-01-02 15:04:05"
 	recorded := ""
-	if !s.begin.IsZero() {
-		recorded = fmt.Sprintf(", recorded %s to %s", s.begin.Local().Format(layout), s.ending.Local().Format(layout))
+	if !s.FirstLog.IsZero() {
+		recorded = fmt.Sprintf(", recorded %s to %s", s.FirstLog.Local().Format(layout), s.LastLog.Local().Format(layout))
 	}
-	k.note(name, "%s of %s, %.3f to %.3f s%s", phrase.Plural(s.messages, "message"), phrase.Plural(len(s.robots), "robot"), s.first, s.last, recorded)
-	k.devices(name, s.devices)
+	k.note(name, "%s of %s, %.3f to %.3f s%s", phrase.Plural(int(s.Messages), "message"), phrase.Plural(len(s.Robots), "robot"), s.First, s.Last, recorded)
 }
 
 // reportLosses warns of what the recorder has missed.
-func (k *Checker) reportLosses(name string, losses *recording.Losses) {
-	for _, loss := range recording.DescribeLosses(losses.All()) {
+func (k *Checker) reportLosses(name string, losses []recording.Loss) {
+	for _, loss := range recording.DescribeLosses(losses) {
 		k.report(problem.Problem{Place: problem.Place{File: name}, Binary: true, Warning: true, Message: loss})
 	}
 }
