@@ -85,10 +85,11 @@ func (s *Set) serveOnce(w *wait, isReplyDue bool) (handled map[string]uint64, ha
 
 // followClock counts a wait's time in case its timer is wrong, and finds out whether its blind robots are only starting.
 func (s *Set) followClock(ctx context.Context, w *wait) {
-	lookedAt := time.Now()
+	began := time.Now()
+	lookedAt := began
 	for {
 		pause := s.countTime(ctx, w, &lookedAt)
-		s.markEnd(ctx, w)
+		s.markEnd(ctx, w, began)
 		wake.Signal(w.changed)
 		select {
 		case <-time.After(pause):
@@ -100,11 +101,12 @@ func (s *Set) followClock(ctx context.Context, w *wait) {
 	}
 }
 
-// markEnd has a wait whose counted time has passed end behind the matches that are still on their way.
-func (s *Set) markEnd(ctx context.Context, w *wait) {
+// markEnd has a wait whose time has passed end behind the matches that are still on their way.
+func (s *Set) markEnd(ctx context.Context, w *wait, began time.Time) {
 	w.mu.Lock()
 	clock := &w.cursor.Clock
-	hasPassed := w.spec.Timeout != nil && clock.Elapsed > 0 && clock.hasReached(*w.spec.Timeout) // the latest readings are tested in any case
+	hasBegun := clock.Elapsed > 0 || time.Since(began) >= clockInterval // so that a timeout of 0 tests the latest readings of every source
+	hasPassed := w.spec.Timeout != nil && (clock.isRung() || hasBegun && clock.hasReached(*w.spec.Timeout))
 	isDue := hasPassed && !w.isSleep() && !w.hasEnded() && !w.hasMarker
 	w.mu.Unlock()
 	if !isDue {
@@ -114,6 +116,7 @@ func (s *Set) markEnd(ctx context.Context, w *wait) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.hasMarker = err == nil // otherwise the next look tries again
+	w.marks.isRefused = err != nil
 }
 
 func (s *Set) look(ctx context.Context, robot string) (subscribe.RobotClock, error) {
@@ -182,16 +185,22 @@ func (s *Set) countTime(ctx context.Context, w *wait, lookedAt *time.Time) (paus
 	return clockInterval
 }
 
-// reviewTime ends a wait by its timer, or by its counted time if the timer may be late. It requires w.mu.
+// reviewTime ends a wait whose time has passed, if it cannot or need not wait for the marker of each source. It requires w.mu.
 func (s *Set) reviewTime(w *wait) {
 	clock := &w.cursor.Clock
 	hasReached := clock.hasReached(*w.spec.Timeout)
-	isKeepingUp := w.pending != nil && w.inbox.matches == 0 // otherwise earlier matches may wait at the broker
-	if clock.isRung() || hasReached && clock.MayBeLate && (isKeepingUp || w.inbox.keepsLatest) {
+	isUrgent := w.isSleep() || s.config.IsDriving(clock.Robot) || slices.ContainsFunc(w.timed, s.config.IsDriving)
+	isKeepingUp := w.inbox.keepsLatest || w.pending != nil && w.inbox.matches == 0 // otherwise earlier matches may wait at the broker
+	if !isKeepingUp || !w.hasMarker {
+		w.marks.activeAt = time.Now()
+	}
+	isOverdue := hasReached && clock.MayBeLate || clock.isRung() || w.marks.has(true)
+	awaitsMarkers := w.needsEveryMatch() && !isUrgent && !w.marks.isRefused && !w.marks.isSilent(time.Now())
+	if isOverdue && isKeepingUp && !awaitsMarkers || clock.isRung() && !w.needsEveryMatch() {
 		w.timeOut()
 	}
 	// A short dropout restarts the timer unseen. But a slow link also delays it, along with the last matches.
-	if hasReached && (w.isSleep() || s.config.IsDriving(clock.Robot) || slices.ContainsFunc(w.timed, s.config.IsDriving)) {
+	if hasReached && isUrgent {
 		clock.MayBeLate = true
 	}
 }

@@ -28,36 +28,37 @@ func (o outbox) update(change func()) {
 func (o outbox) Notify(n protocol.Notify, _ time.Time) {
 	o.update(func() {
 		match := matchOf(n)
-		if o.isMarked[n.Source] { // it is from after the timeout
+		if o.marks.isMarked[n.Source] { // it is from after the timeout
 			match = nil
-		} else if match != nil && n.Source != protocol.Corrections {
-			o.isMarked[n.Source] = false
 		}
+		o.marks.noteNotification(n.Source, time.Now())
 		o.inbox.add(item{source: n.Source, seq: n.Seq, match: match, arrived: time.Now(), isLapse: o.blindness.noteState(match)})
 		for _, m := range n.Subscriptions {
 			if !m.Blind && n.Source != protocol.Corrections {
 				o.noteRead(n.Robot)
 			}
 			if m.ID == timerID && m.State != nil && !m.Blind {
-				o.noteTimer(n.Robot, *m.State)
+				o.noteTimer(n.Source, n.Robot, *m.State)
 			}
-			if m.ID == markerID && !o.isMarked[n.Source] {
+			if m.ID == markerID {
 				o.noteMarker(n.Source)
 			}
 		}
 	})
 }
 
-// noteMarker ends the wait once no source has earlier matches left. If one never answers, the counted time ends it.
+// noteMarker ends the wait once no source has earlier matches left. If one never answers, reviewTime ends it.
 func (o outbox) noteMarker(source string) {
-	o.isMarked[source] = true
-	o.cursor.Clock.MayBeLate = true
-	if !slices.Contains(slices.Collect(maps.Values(o.isMarked)), false) {
+	if source == protocol.Corrections {
+		return
+	}
+	o.marks.isMarked[source] = true
+	if o.marks.isComplete() {
 		o.timeOut()
 	}
 }
 
-func (o outbox) noteTimer(robot string, hasRung bool) {
+func (o outbox) noteTimer(source, robot string, hasRung bool) {
 	clock := &o.cursor.Clock
 	switch {
 	case clock.Robot == "":
@@ -66,8 +67,16 @@ func (o outbox) noteTimer(robot string, hasRung bool) {
 	case clock.Robot != robot && !hasRung:
 		o.timed = append(o.timed, robot)
 	}
-	clock.HasRung = clock.HasRung || hasRung && clock.Robot == robot
-	if clock.isRung() {
+	if !hasRung || clock.Robot != robot {
+		return
+	}
+	clock.HasRung = true
+	switch {
+	case !clock.isRung():
+	case o.needsEveryMatch(): // the ring is in order only with the matches of its own source
+		o.noteMarker(source)
+		wake.Signal(o.hasTimer)
+	default:
 		o.timeOut()
 	}
 }
@@ -136,6 +145,9 @@ func (o outbox) noteRobot(m *protocol.Robot) {
 	if hasLeft && m.Robot == o.cursor.Clock.Robot {
 		o.cursor.Clock.MayBeLate = true
 	}
+	if hasLeft && o.covers(m.Robot) {
+		o.marks.hasLostRobot = true
+	}
 	switch {
 	case m.State == protocol.RobotOverflow && o.covers(m.Robot) && o.needsEveryMatch():
 		o.failWith(fail(protocol.CodeLost, "readings of %s were lost, so a match may be missing", m.Robot))
@@ -159,6 +171,7 @@ func (o outbox) noteGap(m *protocol.Gap) {
 	default:
 		o.inbox.dropSource(m.Source)
 		delete(o.cursor.Num, m.Source)
+		delete(o.marks.isMarked, m.Source)
 		o.cursor.addSource(m.Next)
 	}
 }

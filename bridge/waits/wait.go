@@ -25,7 +25,7 @@ type wait struct {
 	number   uint64 // among those of its Set
 	conn     uint64 // at the broker
 	changed  chan struct{}
-	hasTimer chan struct{} // holds one: a timer has named the robot whose clock counts
+	hasTimer chan struct{} // holds one: a timer has named the robot whose clock counts, or has rung
 	stop     func()        // ends its goroutines
 
 	mu         sync.Mutex
@@ -40,14 +40,14 @@ type wait struct {
 	returned   []string // the robots of which the client has yet to learn that they were away
 	isUnknown  bool     // no broker knew the robot of its clock at the last look
 	hasMarker  bool
-	isMarked   map[string]bool // by source that has sent a match or the marker: it has sent the marker
-	timed      []string        // the other robots that have a timer
-	onFault    func()          // is called when the client gets the fault; nil: nothing is
-	heldAt     *int64          // in a run, the step at which it may not answer
+	marks      marks
+	timed      []string // the other robots that have a timer
+	onFault    func()   // is called when the client gets the fault; nil: nothing is
+	heldAt     *int64   // in a run, the step at which it may not answer
 }
 
 func newWait(spec protocol.Wait, from cursor, number uint64) *wait {
-	w := &wait{spec: spec, cursor: from, number: number, isMarked: map[string]bool{}, changed: make(chan struct{}, 1), hasTimer: make(chan struct{}, 1), stop: func() {}}
+	w := &wait{spec: spec, cursor: from, number: number, marks: newMarks(from.Num), changed: make(chan struct{}, 1), hasTimer: make(chan struct{}, 1), stop: func() {}}
 	w.inbox.keepsLatest = spec.Keep == protocol.KeepLatest && (spec.Trigger == "" || spec.Trigger == protocol.TriggerEvery)
 	if w.cursor.Clock.Robot == "" {
 		w.cursor.Clock.Robot = w.firstNamed()

@@ -177,6 +177,17 @@ func TestWaitUntil(t *testing.T) {
 		p.rig.Must(p.waitUntil(callboard.Wait{Condition: "position.x < 1", Robot: "s0", Timeout: time.Second}))
 		wantNear(p.rig, "x", p.read("s0", "position.x"), 0, 0)
 	})
+	inSimulator(t, "a timeout of 0 in a pause", simdriver.Config{Speed: 1}, "", func(p *program) {
+		const zero = time.Nanosecond // is sent as 0
+		time.Sleep(time.Second)
+		p.send("s0", "pause", "on")
+		time.Sleep(time.Minute)
+		ctx, cancel := context.WithTimeout(p.rig.Context(), time.Second)
+		defer cancel()
+		_, err := p.WaitUntil(ctx, callboard.Wait{Condition: "position.x > 1", Robot: "s0", Timeout: zero})
+		wantError(p.rig, err, protocol.CodeTimeout, "within 0 s")
+		p.rig.Must(p.waitUntil(callboard.Wait{Condition: "position.x < 1", Robot: "s0", Timeout: zero}))
+	})
 }
 
 func TestWatchLosesAndRepeatsNothing(t *testing.T) {
@@ -477,6 +488,16 @@ func TestWaitCountsTheRobotsTime(t *testing.T) {
 		}
 		wantNear(s.Rig, "the count of matches", float64(count), 10/0.7, 2)
 	})
+	for _, at := range []time.Duration{8150, 8300} {
+		inLane(t, fmt.Sprint("a dropout of a robot that is not driven, after ", int(at), " ms"), laneSettings{}, func(s *lane) {
+			time.AfterFunc(at*time.Millisecond, func() { s.robot.Mute(true) })
+			time.AfterFunc((at+600)*time.Millisecond, func() { s.robot.Mute(false) })
+			began := time.Now()
+			err := s.program.waitUntil(callboard.Wait{Condition: "position.x > 9", Robot: "r0", Timeout: 10 * time.Second, AllowBlind: true})
+			wantError(s.Rig, err, protocol.CodeTimeout, "within 10 s")
+			wantNear(s.Rig, "the wait", time.Since(began).Seconds(), 10.5, 0.6)
+		})
+	}
 	inLane(t, "a slow watch of two brokers", laneSettings{}, func(s *lane) {
 		if s.edge == s.source {
 			return
@@ -500,6 +521,63 @@ func TestWaitCountsTheRobotsTime(t *testing.T) {
 		began := time.Now()
 		s.Must(s.program.Sleep(s.Context(), "r0", 10*time.Second))
 		wantNear(s.Rig, "the sleep", time.Since(began).Seconds(), 10.5, 0.6)
+	})
+}
+
+// atTwoSources runs a test with r1 at the program's broker and r0 at its neighbour, once for each as the robot whose clock counts.
+func atTwoSources(t *testing.T, name string, test func(s *site, robots []string)) {
+	for _, robots := range [][]string{{"r0", "r1"}, {"r1", "r0"}} {
+		t.Run(name+"/"+robots[0], func(t *testing.T) {
+			rig.Simulate(t, func(t *testing.T) {
+				s := &site{Rig: rig.Of(t), robot: &rig.Robot{Lasers: 1, Bumpers: 1, Wall: 5}}
+				s.player = s.Player(s.robot)
+				brokers := s.Mesh(s.player.Table("r0"), s.Player(&rig.Robot{Lasers: 1, Bumpers: 1, Wall: 5}).Table("r1"))
+				s.source = brokers[0]
+				s.other = brokers[0]
+				s.edge = brokers[1]
+				s.edge.AwaitRobots(2)
+				s.other.AwaitRobots(2)
+				s.program = start(s.Rig, callboard.Config{Client: "ada"}, s.edge)
+				time.Sleep(5 * time.Second)
+				test(s, robots)
+			})
+		})
+	}
+}
+
+func TestWaitEndsAfterTheMatchesOfEachSource(t *testing.T) {
+	atTwoSources(t, "a delayed first match", func(s *site, robots []string) {
+		time.AfterFunc(9400*time.Millisecond, func() { s.source.Cable.SetPath(s.edge.Cable, memnet.Path{Delay: 900 * time.Millisecond}) })
+		time.AfterFunc(9700*time.Millisecond, func() { s.robot.PressBumpers(true) })
+		s.Must(s.program.waitUntil(callboard.Wait{Condition: "bumper.any", Robots: robots, Timeout: 10 * time.Second}))
+	})
+	wantScans := func(s *site, robots []string) {
+		s.source.Cable.SetPath(s.edge.Cable, memnet.Path{Kbit: 30})
+		began := time.Now()
+		all, err := s.program.watch(callboard.Wait{Condition: "laser.count > 0", Robots: robots, Timeout: 10 * time.Second})
+		s.Must(err)
+		counts := map[string]float64{}
+		for _, match := range all {
+			counts[match.Robot]++
+		}
+		for _, robot := range robots {
+			if want := 10/rig.Period.Seconds() - 2; counts[robot] < want {
+				s.Fatalf("%s has had %v scans; expected at least %v", robot, counts[robot], want)
+			}
+		}
+		wantNear(s.Rig, "the watch", time.Since(began).Seconds(), 18, 4)
+	}
+	atTwoSources(t, "a backlog on a slow link", wantScans)
+	atTwoSources(t, "a reconnect during the backlog", func(s *site, robots []string) {
+		time.AfterFunc(11500*time.Millisecond, func() { s.Must(s.program.Move(s.Context(), s.edge.WebSocketURL())) })
+		wantScans(s, robots)
+	})
+	atTwoSources(t, "a source that has crashed", func(s *site, robots []string) {
+		time.AfterFunc(2*time.Second, s.source.Cable.Crash)
+		began := time.Now()
+		_, err := s.program.watch(callboard.Wait{Condition: "bumper.any", Robots: robots, Timeout: 10 * time.Second, AllowBlind: true})
+		s.Must(err)
+		wantNear(s.Rig, "the watch", time.Since(began).Seconds(), 10.5, 0.6)
 	})
 }
 

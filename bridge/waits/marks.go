@@ -1,0 +1,54 @@
+package waits
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"callboard/subscribe/protocol"
+)
+
+// maxSilence is how long a wait that is past its timeout waits for a source that sends nothing.
+const maxSilence = 3 * time.Second
+
+// marks knows which sources have delivered all their matches from before the timeout.
+type marks struct {
+	isMarked     map[string]bool // by source that has sent a notification
+	activeAt     time.Time       // the start of the unmarked sources' silence
+	isRefused    bool            // the broker has refused the marker
+	hasLostRobot bool            // so its source may never answer
+}
+
+// newMarks takes the numbers of a cursor.
+func newMarks(given map[string]uint64) marks {
+	m := marks{isMarked: map[string]bool{}}
+	for source, num := range given {
+		if num > 0 && source != protocol.Corrections {
+			m.isMarked[source] = false
+		}
+	}
+	return m
+}
+
+func (m *marks) noteNotification(source string, now time.Time) {
+	if source != protocol.Corrections && !m.isMarked[source] {
+		m.isMarked[source] = false
+		m.activeAt = now
+	}
+}
+
+func (m *marks) has(isMarked bool) bool {
+	return slices.Contains(slices.Collect(maps.Values(m.isMarked)), isMarked)
+}
+
+// isComplete reports whether every source is marked.
+func (m *marks) isComplete() bool { return m.has(true) && !m.has(false) }
+
+// isSilent reports whether every source is marked, or has been silent for too long.
+func (m *marks) isSilent(now time.Time) bool {
+	limit := maxSilence
+	if m.hasLostRobot {
+		limit = clockInterval
+	}
+	return !m.has(false) || now.Sub(m.activeAt) >= limit
+}
