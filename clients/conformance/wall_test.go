@@ -152,6 +152,15 @@ func testWallInRuns(t *testing.T, wall []string) {
 	expectQuietEnd(t, wall, world)
 }
 
+func TestEndOfRunHidesNoPythonError(t *testing.T) {
+	systemtest.Require(t)
+	program := "'" + strings.Join(controller(t, "python", "testdata/cleanup"), "' '") + "'"
+	out, err := exec.Command(systemtest.Callboard(t), "run", "cave", "--duration", "1", "--controller", program).CombinedOutput()
+	if err == nil || !strings.Contains(string(out), "has not matched within 0.2 s") {
+		t.Errorf("the run ended with %v; expected a failure that shows the timeout\n%s", err, out)
+	}
+}
+
 // expectQuietEnd ends a run while its program waits, which is no crash.
 func expectQuietEnd(t *testing.T, program []string, world string) {
 	t.Helper()

@@ -31,9 +31,10 @@ def _is_end_of_run(error: BaseException | None) -> bool:
 
 
 def _is_fault(error: BaseException | None) -> bool:
-    """Judges the error in whose handler a call has raised ended. A program handles the outcomes of its waits as a matter of course."""
-    is_outcome = isinstance(error, CallboardError) and error.code in ("blind", "interrupted", "lost", "timeout")
-    return isinstance(error, Exception) and not is_outcome and not _is_end_of_run(error)
+    """Judges the error in whose handler a call has raised ended. It may be uncaught, since finally sets __context__ as except does."""
+    if isinstance(error, Exception):
+        return not _is_end_of_run(error)
+    return error is not None and _is_fault(error.__context__)
 
 
 def silence_interrupt(error: BaseException | None) -> None:
