@@ -84,13 +84,14 @@ func playLive(t *testing.T, args []string, file string) {
 }
 
 // getsCommand expects a command. It grants the extensions before it, and checks that
-// each velocity and extension is bounded.
+// each velocity and extension is bounded. An extension of 0 passes only if the pattern asks for it.
 func getsCommand(p *play, c *peer, name, pattern string) error {
 	want, err := p.object(pattern)
 	if err != nil {
 		return err
 	}
 	want["name"] = name
+	wantsQuery := name == "extend" && shown(object{"args": want["args"]}) == `{"args":[0]}`
 	for {
 		got, err := c.next()
 		if err != nil {
@@ -101,7 +102,9 @@ func getsCommand(p *play, c *peer, name, pattern string) error {
 			if len(args) != count {
 				return fmt.Errorf("%s has no duration", shown(got))
 			}
-			if seconds, _ := args[count-1].(float64); seconds < 0 || seconds > 0.5 || seconds == 0 && got["name"] == "velocity" {
+			seconds, isNumber := args[count-1].(float64)
+			isQuery := isNumber && seconds == 0 && got["name"] == "extend" && wantsQuery
+			if !isQuery && (seconds <= 0 || seconds > 0.5) {
 				return fmt.Errorf("%s is not bounded by 0.5 s", shown(got))
 			}
 		}
