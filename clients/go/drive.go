@@ -119,7 +119,7 @@ func (d *drive) noteInterrupted(robot, reason string) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	l := d.lanes[robot]
-	isOfLoop := l != nil && (l.running != nil || d.now() < l.confirmedUntil+eventDelay)
+	isOfLoop := l != nil && (l.running != nil || l.confirmedUntil > 0 && d.now() < l.confirmedUntil+eventDelay)
 	if !isOfLoop {
 		d.interrupted[robot] = reason
 	}

@@ -89,7 +89,7 @@ export class Drive {
    */
   noteInterrupted({ robot, reason }) {
     const lane = this.#lanes.get(robot);
-    const isOfLoop = lane && (lane.running || now() < lane.confirmedUntil + eventDelay);
+    const isOfLoop = lane && (lane.running || (lane.confirmedUntil > 0 && now() < lane.confirmedUntil + eventDelay));
     if (!isOfLoop) this.#interrupted.set(robot, reason);
   }
 

@@ -115,7 +115,7 @@ class Drive:
     def note_interrupted(self, robot: str, reason: str) -> None:
         """Takes the broker's event. The answers to the loop's own commands report their interruptions sooner."""
         lane = self._lanes.get(robot)
-        is_of_loop = lane and (lane.running or time.monotonic() < lane.confirmed_until + EVENT_DELAY)
+        is_of_loop = lane and (lane.running or (lane.confirmed_until > 0 and time.monotonic() < lane.confirmed_until + EVENT_DELAY))
         if not is_of_loop:
             self._interrupted[robot] = reason
 
