@@ -52,6 +52,7 @@ func testModules(t *testing.T, chromium context.Context) {
 			"two/laser:0 two/ranger:0"},
 		{"geometry that says nothing", `import("/page/mount.js").then(({Mount}) => ({of: (geometry) => Mount.of({mount: geometry?.pose, geometry})})).then((M) => [M.of(undefined), M.of({}), M.of({pose: [0, null, 0, 0, 0, 0]}), M.of({pose: [0, 0, 0, 0, 0, 0], size: [1e9, 1, 1]}).sized, M.of({pose: [0, 0, 0, 0, 0, 0]}).sized, M.of({pose: [0, 0, 0, 0, 0, 0], size: [0.4, 0.3, 0]}).sized].join())`, ",,,false,false,true"},
 		{"an anonymous client has no store", `import("/callboard.js").then(({Client: C}) => { try { new C({brokers: ["ws://x/"], anonymous: true, store: {}}); return "made"; } catch (e) { return e.name; } })`, "TypeError"},
+		{"a time before the first trial is no countdown", `import("/page/text.js").then(({text}) => [0, 2].map((trial) => text.replay.inTrial(3.6, trial, 3)).join("; "))`, "3.600 s, before trial 1 of 3; 3.600 s in trial 2 of 3"},
 		{"a URL with a password", `import("/page/identity.js").then(({besidePage: u}) => u("http://me:secret@b.example/"))`, "ws://b.example/ws"},
 		{"a name that looks like a pattern", `import("/page/identity.js").then(({besidePage: u}) => u("https://b.example/x/?a#b"))`, "wss://b.example/x/ws"},
 	} {

@@ -406,7 +406,7 @@ export const text = {
     pause: "Pause",
     speed: (s) => (s === 0 ? "as fast as possible" : `${s} ×`),
     at: (timestamp, last) => `${fixed(timestamp, 3)} s of ${fixed(last, 3)} s`,
-    inTrial: (timestamp, trial, last) => `${fixed(timestamp, 3)} s ${trial === 0 ? "before trial 1" : `in trial ${trial}`} of ${last}`,
+    inTrial: (timestamp, trial, last) => `${fixed(timestamp, 3)} s${trial === 0 ? ", before trial 1" : ` in trial ${trial}`} of ${last}`,
     trial: (trial) => `Trial ${trial}`,
     noTrial: (trial) => `The recording has no trial ${trial}.`,
     noTime: (timestamp, trial) => `${trial === null ? "The recording" : `Trial ${trial}`} does not include the timestamp ${fixed(timestamp, 3)} s.`,
