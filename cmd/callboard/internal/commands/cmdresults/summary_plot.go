@@ -20,6 +20,8 @@ type SummaryPlot struct {
 	Along     int                   // the index of the axis along x
 	Summaries []experiment.Summary
 
+	Categories []string // the axes whose values are names, such as the numbers of experiments
+
 	HasRules bool
 	Measures []experiment.Measure
 	Goals    []string
@@ -44,6 +46,7 @@ func (p *SummaryPlot) Save(name string) error {
 	if len(p.Axes) > 0 {
 		c.Axis = p.Axes[p.Along].Name
 		c.Ticks = p.Axes[p.Along].Values
+		c.IsCategorical = slices.Contains(p.Categories, c.Axis)
 	}
 	places := make([]chart.SweepPoint, len(p.Summaries))
 	for i, s := range p.Summaries {

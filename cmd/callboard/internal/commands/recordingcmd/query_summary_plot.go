@@ -34,6 +34,7 @@ func (q *querier) saveSummaryPlot() error {
 		plot.World = ""
 	}
 	plot.Runs = len(runs)
+	plot.Categories = differences
 	plot.Axes = q.plottedAxes(plot.Summaries)
 	plot.Along = cmdresults.DefaultAxis(plot.Axes)
 	return plot.Save(m.plot)

@@ -18,6 +18,8 @@ type Sweep struct {
 	Ticks  []string // its values; numbers are drawn to scale
 	Series []string // names of the other parameters' combinations; at most MaxSeries
 	Panels []SweepPanel
+
+	IsCategorical bool // the ticks are names even if they look like numbers, so no line joins them
 }
 
 // SweepPanel is one result of a sweep.

@@ -64,7 +64,7 @@ func (s *Sweep) positions() (xs []float64, numeric bool) {
 			xs = append(xs, x)
 		}
 	}
-	if len(xs) == len(s.Ticks) {
+	if len(xs) == len(s.Ticks) && !s.IsCategorical {
 		return xs, true
 	}
 	xs = nil
