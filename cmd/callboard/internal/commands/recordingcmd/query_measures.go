@@ -115,12 +115,12 @@ func (q *querier) addMeasured(ctx context.Context, whole *search.Result, parts [
 	}
 	identity, motions := q.identifyRun(stored)
 	before := len(m.rows)
-	hasOneWorld := onlyWorld(whole.Verdict.Robots) != ""
-	identity.namesRobotsWorld = (identity.World == "" || !hasOneWorld) && q.current.MovedRobot() == ""
+	hasSeveralWorlds := q.hasSeveralWorlds(whole.Verdict.Robots)
+	identity.namesRobotsWorld = (identity.World == "" || hasSeveralWorlds) && q.current.MovedRobot() == ""
 	for _, part := range parts {
 		if aborted := q.applyAbort(&part.Verdict); aborted != nil {
-			identity.Outcome = judge.Outcome(aborted.outcome)
-			identity.Message = aborted.reason
+			identity.Outcome = judge.Outcome(aborted.Outcome)
+			identity.Message = aborted.Reason
 		} else {
 			identity.Outcome = q.outcomeOf(&part.Verdict, stored != nil)
 		}

@@ -7,6 +7,7 @@ import (
 
 	"callboard/bridge/recording"
 	"callboard/cmd/callboard/internal/experiments/experiment"
+	"callboard/internal/safetext"
 	"callboard/internal/sorting"
 )
 
@@ -22,6 +23,9 @@ type storedParameters struct {
 	names    []string                           // in the order of their columns
 	axes     sweepAxes
 	hasSeeds bool
+
+	study          study // without results
+	hasListedStudy bool
 }
 
 // readParameters reads the parameters of all files once, since the first row needs the names of all columns.
@@ -38,6 +42,7 @@ func (q *querier) readParameters() {
 			stored.ofRun = trial.Parameters
 			s.hasSeeds = true
 			s.axes.add(trial.Sweep.Axes)
+			s.study.add(source.File.Name(), trial, "", experiment.Measured{})
 		}
 		var err error
 		if stored.ofWorlds, err = source.File.Parameters(); err != nil {
@@ -104,10 +109,11 @@ func parameterCells(names []string, values map[string]any) (cells []experiment.C
 	return cells
 }
 
-// runValues are the parameters and the seed in a row of rules, of episodes or of a condition's summary.
+// runValues are the parameters, the seed and the experiment in a row of rules, of episodes or of a condition's summary.
 type runValues struct {
 	Parameters map[string]any `json:"parameters,omitempty"`
 	Seed       *uint64        `json:"seed,omitempty"`
+	Experiment int            `json:"experiment,omitempty"` // from 1, if there are several
 }
 
 // namesRuns reports whether such rows have runValues, since they can be from different runs.
@@ -123,6 +129,7 @@ func (q *querier) valuesOf(world string) (values runValues) {
 	values.Parameters = q.parametersOf(world)
 	if trial, _ := recordedTrial(q.current); trial != nil { // a cell is empty without it
 		values.Seed = &trial.Seed
+		values.Experiment = q.parameters.study.numberOf(trial)
 	}
 	return values
 }
@@ -141,6 +148,9 @@ func (q *querier) valueCells(values runValues) []experiment.Cell {
 	if q.parameters.hasSeeds {
 		cells = append(cells, experiment.Cell{Name: "seed", Value: values.Seed})
 	}
+	if q.parameters.study.hasSeveral() {
+		cells = append(cells, experimentCell(values.Experiment))
+	}
 	return cells
 }
 
@@ -150,4 +160,20 @@ func (q *querier) valueColumns() (names []string) {
 		names = append(names, cell.Name)
 	}
 	return names
+}
+
+// listExperiments prints once what the numbers of the experiments in runValues stand for.
+func (q *querier) listExperiments() {
+	s := &q.parameters
+	if !q.namesRuns() || s.hasListedStudy {
+		return
+	}
+	s.hasListedStudy = true
+	q.readParameters()
+	if !s.study.hasSeveral() {
+		return
+	}
+	for i, e := range s.study.experiments {
+		q.env.Say(q.env.Stderr, "callboard query: experiment %d: %s", i+1, safetext.Line(e.description()))
+	}
 }

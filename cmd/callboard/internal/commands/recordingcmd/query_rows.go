@@ -21,6 +21,7 @@ type rows struct {
 // newRows takes the names of the columns, of which those in [from, to) hold numbers. The
 // columns of runValues follow them.
 func (q *querier) newRows(word string, columns []string, from, to int) *rows {
+	q.listExperiments()
 	r := &rows{q: q, word: word, table: cmdutil.Table{Right: map[int]bool{}}}
 	var cells []string
 	for i, name := range columns {

@@ -167,6 +167,9 @@ func (q *querier) warnOfUnusedRules(result *search.Result) error {
 
 // printVerdicts prints the verdict of each part of a run.
 func (q *querier) printVerdicts(ctx context.Context, parts []judgedPart, states *ruleStates) error {
+	if q.csv || q.json {
+		q.listExperiments()
+	}
 	for _, part := range parts {
 		q.applyAbort(&part.Verdict)
 		if err := q.printVerdict(ctx, part, states); err != nil {

@@ -62,6 +62,14 @@ func (s *study) place(sweep recording.Sweep, slot string) int {
 
 func (s *study) hasSeveral() bool { return len(s.experiments) > 1 }
 
+// numberOf returns the experiment of a run that was added, or 0 if there is only one.
+func (s *study) numberOf(trial *recording.Trial) int {
+	if !s.hasSeveral() {
+		return 0
+	}
+	return s.numbers[trial.Experiment]
+}
+
 // duration returns the length in s that all runs were to have, or 0.
 func (s *study) duration() float64 {
 	if len(s.experiments) == 0 {
@@ -139,8 +147,8 @@ func (e *recordedExperiment) repeatedSeed() []string {
 // numberExperiments gives each row of a run its experiment, if there are several.
 func (m *queryMeasures) numberExperiments() {
 	for i := range m.rows {
-		if row := &m.rows[i]; row.stored != nil && m.study.hasSeveral() {
-			row.Experiment = m.study.numbers[row.stored.Experiment]
+		if row := &m.rows[i]; row.stored != nil {
+			row.Experiment = m.study.numberOf(row.stored)
 		}
 	}
 }

@@ -38,6 +38,7 @@ func (q *querier) divideTrials(find findTrials) ([]runs.Run, error) {
 		return nil, err
 	}
 	q.origins.add(segments)
+	q.addConcurrentWorlds(segments)
 	if !q.reportsByTrial() {
 		return []runs.Run{q.current}, nil
 	}

@@ -7,8 +7,10 @@ import (
 	"callboard/bridge/recording/query"
 	"callboard/bridge/recording/search"
 	"callboard/bridge/robots/judge"
+	"callboard/cmd/callboard/internal/recordings/runs"
 	"callboard/internal/phrase"
 	"callboard/internal/sorting"
+	"callboard/subscribe"
 )
 
 // judgedPart is the result of the robots that share a verdict: those of a run, or with --per-world,
@@ -56,4 +58,45 @@ func onlyWorld(robots []judge.RobotVerdict) string {
 		return ""
 	}
 	return robots[0].World
+}
+
+// addConcurrentWorlds takes the segments of a run.
+func (q *querier) addConcurrentWorlds(segments []runs.Run) {
+	if q.concurrentWorlds == nil {
+		q.concurrentWorlds = map[string]bool{}
+	}
+	for _, segment := range segments {
+		for world := range segment.Spans {
+			q.concurrentWorlds[world] = q.concurrentWorlds[world] || len(segment.Spans) > 1
+		}
+	}
+}
+
+// hasSeveralWorlds reports whether the rows of a trial with these robots must tell worlds apart.
+// A trial that only one of several worlds has is named like the other trials.
+func (q *querier) hasSeveralWorlds(robots []judge.RobotVerdict) bool {
+	world := onlyWorld(robots)
+	if world == "" {
+		return true
+	}
+	if !q.concurrentWorlds[world] {
+		return false
+	}
+	return q.perWorld || q.measures.perRobot || !q.selectsRobotOutside(world)
+}
+
+// selectsRobotOutside reports whether the query selects a robot of another world, in any trial.
+func (q *querier) selectsRobotOutside(world string) bool {
+	for _, source := range q.files {
+		for _, robot := range source.File.KnownIndex().Of(source.File).Robots {
+			name := robot.Name
+			if source.Name != nil {
+				name = source.Name(name)
+			}
+			if robot.World != world && subscribe.MatchesAny(q.robots, name) {
+				return true
+			}
+		}
+	}
+	return false
 }

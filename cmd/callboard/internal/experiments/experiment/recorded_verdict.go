@@ -23,6 +23,7 @@ type recordedVerdict struct {
 	once     sync.Once
 	verdict  judge.Verdict
 	limits   []*limiting.Robot // when the rules of the scenario would have acted
+	abort    *Abort            // nil unless the recorded run ended without a verdict
 	warnings []string
 	err      error
 
@@ -91,6 +92,9 @@ func (v *recordedVerdict) judge(ctx context.Context, c *Config) error {
 	}
 	search.RefuseLosses(&result.Verdict, result.Losses)
 	c.Recording.trial.Correct(&result.Verdict, q)
+	if v.abort = AbortOf(c.Recording.source.File, "the recorded run"); v.abort != nil {
+		v.abort.Apply(&result.Verdict)
+	}
 	v.keep(c, result)
 	return nil
 }

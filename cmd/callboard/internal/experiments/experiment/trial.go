@@ -69,6 +69,9 @@ func (e *Experiment) runTrial(ctx context.Context, seed uint64, record bool, w *
 		}
 		if r.measured(verdict); err == nil {
 			r.decide(&t.judge, verdict, now)
+			if e.recordedVerdict != nil {
+				e.recordedVerdict.reportAbort(t.config, &r, now)
+			}
 		}
 	}
 	hasReadings := t.steps > 0
