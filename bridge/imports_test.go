@@ -154,6 +154,7 @@ var wallClock = map[string]string{
 	"bridge/reload.go":                                       "a certificate's expiry, as a metric",
 	"bridge/extensions/clip/clipwriter/list.go":              "the time of a clip, for listings",
 	"bridge/recording/search/file.go":                        "recorded arrival times, to merge files",
+	"bridge/recording/chunks.go":                             "recorded arrival times, beside the stamps",
 	"bridge/recording/damage.go":                             "recorded arrival times",
 	"bridge/recording/replay/annotation.go":                  "recorded arrival times, beside the stamps",
 	"bridge/recording/replay/step_clock.go":                  "recorded arrival times, to find late readings",

@@ -61,7 +61,7 @@ func (s *Survey) SkipsOutside(from, to float64) Skips {
 
 // SkipsBefore is for a replay that begins at a time of its timeline, in s. It keeps the beginnings of sessions and devices.
 func (s *Survey) SkipsBefore(from float64) Skips {
-	if s.Backwards > 0 {
+	if s.Backwards > 0 || s.HasLag { // the timeline could take a skip for a change of a robot's clock
 		return nil
 	}
 	leastOffset := 0.0

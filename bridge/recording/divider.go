@@ -1,11 +1,5 @@
 package recording
 
-import (
-	"slices"
-
-	"callboard/player"
-)
-
 // Divider gives each record of a recording to its segment, so that each segment reads as a recording of its own.
 // It belongs to one goroutine.
 type Divider struct {
@@ -13,16 +7,8 @@ type Divider struct {
 	follower *Follower
 	reached  location // of the latest message
 
-	sessions []*dividedSession // the latest of each robot, in the order of their first Up
-	byRobot  map[string]int    // in sessions
+	sessions sessions
 	open     map[*Segment]*openSegment
-}
-
-// dividedSession is a session of a robot.
-type dividedSession struct {
-	up      Record // with the latest devices
-	isUp    bool
-	givenTo *Segment // the last that has got a message of it
 }
 
 // openSegment is a segment that has got a record, and may get more.
@@ -33,7 +19,7 @@ type openSegment struct {
 
 // NewDivider returns a Divider that calls give with the records of each segment. They are valid during the call.
 func NewDivider(give func(*Segment, *Record)) *Divider {
-	return &Divider{give: give, byRobot: map[string]int{}, open: map[*Segment]*openSegment{}}
+	return &Divider{give: give, open: map[*Segment]*openSegment{}}
 }
 
 // Enter precedes the records of each part.
@@ -42,10 +28,15 @@ func (d *Divider) Enter(part *Follower) {
 	d.reached = location{Part: part.part}
 }
 
+// CatchUp follows Enter. It learns the sessions of the earlier parts, which may not have been read.
+func (d *Divider) CatchUp() {
+	d.sessions.update(d.follower.index.sessions[d.follower.part])
+}
+
 // Take takes the next record.
 func (d *Divider) Take(rec *Record) {
 	s := d.follower.Take(rec)
-	session := d.follow(rec)
+	session := d.sessions.take(rec)
 	switch {
 	case rec.isBetweenTrials():
 	case rec.Kind == Data:
@@ -95,40 +86,6 @@ func (d *Divider) opened(s *Segment) *openSegment {
 	return d.open[s]
 }
 
-// follow applies a record to its robot's session, and returns that. It is nil before the first Up.
-func (d *Divider) follow(rec *Record) *dividedSession {
-	i, isKnown := d.byRobot[rec.Robot]
-	if rec.Kind == Up {
-		if !isKnown {
-			i = len(d.sessions)
-			d.byRobot[rec.Robot] = i
-			d.sessions = append(d.sessions, nil)
-		}
-		d.sessions[i] = &dividedSession{up: *rec, isUp: true}
-		return d.sessions[i]
-	}
-	if !isKnown {
-		return nil
-	}
-	session := d.sessions[i]
-	switch rec.Kind {
-	case Down:
-		session.isUp = false
-	case Known:
-		session.learn(rec.Device)
-	}
-	return session
-}
-
-func (s *dividedSession) learn(d *player.Device) {
-	s.up.Devices = slices.Clone(s.up.Devices)
-	if i := slices.IndexFunc(s.up.Devices, func(old *player.Device) bool { return old.Addr == d.Addr }); i >= 0 {
-		s.up.Devices[i] = d
-	} else {
-		s.up.Devices = append(s.up.Devices, d)
-	}
-}
-
 // beginWorld introduces all robots of a world, so that one which does not return after a restart is missed.
 func (d *Divider) beginWorld(s *Segment, world string) {
 	open := d.opened(s)
@@ -136,7 +93,7 @@ func (d *Divider) beginWorld(s *Segment, world string) {
 		return
 	}
 	open.began[world] = true
-	for _, session := range d.sessions {
+	for _, session := range d.sessions.latest {
 		if session.up.World != world || open.isGiven[session] {
 			continue
 		}

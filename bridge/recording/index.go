@@ -1,6 +1,7 @@
 package recording
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -18,8 +19,12 @@ type Index struct {
 	Stretches []Stretch `json:"stretches"`
 	// Epochs has the segment of each epoch of a world, as a number in Segments; see restarts.
 	Epochs map[string][]int `json:"epochs"`
+	// Joined has the trial of each robot's first record, unless that is 0.
+	Joined map[string]int `json:"joined,omitempty"`
 
-	starts []restarts // at the beginning of each part
+	// These are the states at the beginning of each part.
+	starts   []restarts
+	sessions []sessions
 }
 
 // Trials returns the number of trials.
@@ -44,9 +49,9 @@ func (x *Index) segmentOf(epoch epochOf) *Segment {
 // indexCache belongs to the first part of a recording.
 type indexCache struct {
 	mu        sync.Mutex
-	index     *Index
-	hasFrames bool // see Options.SkipFrames
-	hasLoaded bool // the stored index has been looked for
+	index     *Index    // never replaced, because its segments are keys
+	framed    []*Survey // its parts, once they were read with their frames; see Options.SkipFrames
+	hasLoaded bool      // the stored index has been looked for
 }
 
 // Index returns the index of the file's recording. It reads all parts, unless the index is stored or known.
@@ -61,6 +66,9 @@ func (f *File) Survey(ctx context.Context, progress func(offset int64)) (*Survey
 		return nil, err
 	}
 	s := x.Of(f)
+	if f.format == Bag {
+		s = f.parts()[0].indexes.framed[x.numberOf(f)]
+	}
 	if s.err != nil {
 		return nil, s.err
 	}
@@ -91,7 +99,7 @@ func (f *File) index(ctx context.Context, needsFrames bool, progress func(offset
 	cache.mu.Lock()
 	defer cache.mu.Unlock()
 	cache.load(parts)
-	if cache.index != nil && (cache.hasFrames || !needsFrames) {
+	if cache.index != nil && (cache.framed != nil || !needsFrames) {
 		return cache.index, nil
 	}
 	pass := newIndexer(f)
@@ -101,8 +109,14 @@ func (f *File) index(ctx context.Context, needsFrames bool, progress func(offset
 			return nil, err
 		}
 	}
-	cache.index = pass.end()
-	cache.hasFrames = needsFrames
+	fresh := pass.end()
+	cache.index = cmp.Or(cache.index, fresh)
+	if needsFrames {
+		cache.framed = fresh.Parts
+		for _, part := range cache.framed {
+			part.index = cache.index
+		}
+	}
 	return cache.index, nil
 }
 

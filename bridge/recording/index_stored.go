@@ -41,6 +41,7 @@ func (f *File) storedIndex() *Index {
 	}
 	x := stored.Index
 	x.starts = []restarts{newRestarts(f)}
+	x.sessions = []sessions{{}}
 	x.Parts[0].File = f
 	x.Parts[0].index = x
 	x.Parts[0].listSenders()

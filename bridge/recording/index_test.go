@@ -12,6 +12,8 @@ import (
 	"callboard/internal/mcap"
 	"callboard/internal/problem"
 	"callboard/internal/testing/studytest"
+	"callboard/player"
+	"callboard/player/iface"
 
 	"github.com/google/go-cmp/cmp"
 )
@@ -124,4 +126,39 @@ func FuzzStoredIndex(f *testing.F) {
 			}
 		}
 	})
+}
+
+func TestReplaySkipsNothingIfADeviceLags(t *testing.T) {
+	for lag, wantsSkips := range map[float64]bool{0.5: true, 2: false} {
+		var out bytes.Buffer
+		w := must(recording.NewMCAPWriter(recording.MCAPConfig{W: &out, Plain: true}))
+		for second := range 100 {
+			for i := range 2 {
+				d := &player.Device{Robot: "a", Addr: player.Addr{Interf: player.InterfacePosition2D, Index: uint16(i)}}
+				header := player.Header{Addr: d.Addr, Type: player.Data, Subtype: iface.DataPosition2DState, Timestamp: float64(second) - float64(i)*lag}
+				must(0, w.Write(&recording.Record{Kind: recording.Data, Robot: "a", Device: d, Header: header, Payload: &iface.Position2DData{}}))
+			}
+			must(0, w.Flush())
+		}
+		must(0, w.Close())
+		if skips := must(open(t, "a.mcap", out.Bytes()).Survey(t.Context(), nil)).SkipsBefore(90); (skips != nil) != wantsSkips {
+			t.Errorf("with a lag of %v s, skipping is %v", lag, skips != nil)
+		}
+	}
+}
+
+func TestContinuedSessionKeepsItsDown(t *testing.T) {
+	f := open(t, "a.mcap", studytest.MCAP(studytest.Config{Worlds: 1, Steps: 1}))
+	var kinds []recording.Kind
+	divider := recording.NewDivider(func(_ *recording.Segment, rec *recording.Record) { kinds = append(kinds, rec.Kind) })
+	divider.Enter(must(f.Index(t.Context())).Follow(f))
+	base := &player.Device{Robot: "r0", World: "w0"}
+	for _, rec := range []recording.Record{{Kind: recording.Up}, {Kind: recording.Data, Device: base}, {Kind: recording.Up, Continued: true}, {Kind: recording.Down}} {
+		rec.Robot = base.Robot
+		rec.World = base.World
+		divider.Take(&rec)
+	}
+	if !slices.Contains(kinds, recording.Down) {
+		t.Errorf("the trial has got only %v", kinds)
+	}
 }

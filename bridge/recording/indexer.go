@@ -14,12 +14,14 @@ type indexer struct {
 	index    Index
 	part     *Surveyor
 	restarts restarts
+	sessions sessions
 	resets   resetMarks
 	gaps     *trialGaps
 	leadIns  *leadIns
 	timeline *timeline
 	returns  *returns
 
+	joined  map[string]*epochFacts // of each robot's first event
 	epochs  map[epochOf]*epochFacts
 	latest  *epochFacts   // of the latest record
 	waiting []*epochFacts // that have had an event since the last message
@@ -48,7 +50,7 @@ func newIndexer(f *File) *indexer {
 	resets := resetMarks{}
 	return &indexer{
 		restarts: newRestarts(f), resets: resets, gaps: newTrialGaps(resets), leadIns: newLeadIns(resets),
-		timeline: newTimeline(), returns: newReturns(), epochs: map[epochOf]*epochFacts{},
+		timeline: newTimeline(), returns: newReturns(), epochs: map[epochOf]*epochFacts{}, joined: map[string]*epochFacts{},
 	}
 }
 
@@ -56,6 +58,9 @@ func (x *indexer) beginPart(f *File) {
 	x.endPart()
 	x.part = NewSurveyor(f)
 	x.index.starts = append(x.index.starts, x.restarts.clone())
+	var copied sessions
+	copied.update(x.sessions)
+	x.index.sessions = append(x.index.sessions, copied)
 }
 
 func (x *indexer) endPart() {
@@ -67,6 +72,9 @@ func (x *indexer) endPart() {
 
 func (x *indexer) take(rec *Record) {
 	x.part.Add(rec)
+	if rec.Kind != Data {
+		x.sessions.take(rec)
+	}
 	number, isRefuted := x.restarts.take(rec)
 	if rec.isBetweenTrials() {
 		return
@@ -77,6 +85,7 @@ func (x *indexer) take(rec *Record) {
 	x.resets.take(rec.World, world)
 	x.gaps.take(rec, epoch.epochOf)
 	if rec.Kind != Data {
+		x.joined[rec.Robot] = cmp.Or(x.joined[rec.Robot], epoch)
 		if !slices.Contains(x.waiting, epoch) {
 			x.waiting = append(x.waiting, epoch)
 		}
@@ -162,9 +171,19 @@ func (x *indexer) end() *Index {
 			s.Absences = x.gaps.absencesIn(s.Trial, index)
 		}
 	}
+	x.addJoined(index)
 	x.returns.addTo(index)
 	x.timeline.addTo(index)
 	return index
+}
+
+func (x *indexer) addJoined(index *Index) {
+	index.Joined = map[string]int{}
+	for robot, epoch := range x.joined {
+		if trial := index.segmentOf(epoch.epochOf).Trial; trial > 0 {
+			index.Joined[robot] = trial
+		}
+	}
 }
 
 // segmentName identifies a segment.

@@ -8,6 +8,8 @@ import (
 const (
 	// leastJump is the step of a base, in m, that is a jump if its velocity does not explain it.
 	leastJump = 0.25
+	// leastReturn is the same for a step that goes most of the way to a start.
+	leastReturn = 0.01
 	// samePlace is how far apart, in m, two placements may be. A robot can drive for a step before its next reading.
 	samePlace = 0.2
 	// maxPlaces bounds the starts that are kept of a base.
@@ -61,12 +63,16 @@ func (r *returns) take(rec *Record, epoch epochOf) {
 		r.bases[place{rec.Robot, rec.Header.Addr}] = base
 	}
 	driven := max(base.speed, now.speed) * math.Abs(stamp-base.stamp)
-	if hasJumped := at.distanceTo(base.at) > leastJump+driven; hasJumped {
-		if slices.ContainsFunc(base.starts, func(start point) bool { return start.distanceTo(at) <= samePlace }) {
-			r.found = append(r.found, foundReturn{epoch, Return{rec.Robot, rec.World, stamp}})
-		} else if len(base.starts) < maxPlaces {
-			base.starts = append(base.starts, at)
-		}
+	step := at.distanceTo(base.at)
+	hasJumped := step > leastJump+driven
+	isReturnTo := func(start point) bool {
+		left := start.distanceTo(at)
+		return left <= samePlace && (hasJumped || step > leastReturn+driven && left <= step/2)
+	}
+	if slices.ContainsFunc(base.starts, isReturnTo) {
+		r.found = append(r.found, foundReturn{epoch, Return{rec.Robot, rec.World, stamp}})
+	} else if hasJumped && len(base.starts) < maxPlaces {
+		base.starts = append(base.starts, at)
 	}
 	base.at = at
 	base.stamp = stamp

@@ -35,6 +35,7 @@ func (s *Search) divide(f *file) {
 	d.file = f
 	f.division = d
 	d.Enter(f.follower)
+	d.CatchUp()
 }
 
 func (d *division) give(segment *recording.Segment, rec *recording.Record) {

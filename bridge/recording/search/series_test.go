@@ -1,7 +1,11 @@
 package search_test
 
 import (
+	"errors"
 	"fmt"
+	"io"
+	"slices"
+	"sync/atomic"
 	"testing"
 
 	"callboard/bridge/recording"
@@ -9,6 +13,8 @@ import (
 	"callboard/bridge/recording/search"
 	"callboard/bridge/robots/judge"
 	"callboard/internal/testing/studytest"
+	"callboard/player"
+	"callboard/player/iface"
 	"callboard/subscribe/protocol"
 
 	"github.com/google/go-cmp/cmp"
@@ -102,5 +108,54 @@ func BenchmarkTrials(b *testing.B) {
 				searchAll(b, segmentSearches(b, f, new([]string))...)
 			}
 		})
+	}
+}
+
+// scanCounter counts the scans that arrive with their ranges.
+type scanCounter struct{ count *atomic.Int64 }
+
+func (scanCounter) Up(string, []*player.Device, bool) {}
+func (scanCounter) Known(*player.Device)              {}
+func (scanCounter) Lost(uint64)                       {}
+func (scanCounter) Down()                             {}
+
+func (c scanCounter) Arrive(r player.Reading, _ int64) {
+	if scan, isScan := r.Payload.(*iface.LaserData); isScan && len(scan.Ranges) > 0 {
+		c.count.Add(1)
+	}
+}
+
+func TestTapOfALaterTrialGetsAllPayloads(t *testing.T) {
+	f, _ := studytest.Open(studytest.MCAP(studytest.Config{Worlds: 1, Steps: 200, StepsPerTrial: 100}))
+	configs := segmentSearches(t, f, new([]string))
+	q, err := query.New(query.Config{Rules: judge.Rule{}.Rules([]string{"position.x > 3"}, nil), Coverage: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i := range configs {
+		configs[i].Query = q
+	}
+	var scans atomic.Int64
+	configs[1].Tap = func(string) search.Tap { return scanCounter{&scans} }
+	searchAll(t, configs...)
+	if scans.Load() != 200 {
+		t.Errorf("the tap has got %d scans; expected 200", scans.Load())
+	}
+}
+
+func TestFailedSearchEndsEachTrialOnce(t *testing.T) {
+	f, _ := studytest.Open(studytest.MCAP(studytest.Config{Worlds: 1, Steps: 20_000, StepsPerTrial: 5000}))
+	configs := segmentSearches(t, f, new([]string))
+	ends := make([]int, len(configs))
+	for i := range configs {
+		configs[i].Ended = func() { ends[i]++ }
+	}
+	configs[1].Write = func(uint64, []byte) error { return io.ErrShortWrite }
+	s, err := search.New(configs...)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := s.RunAll(t.Context()); !errors.Is(err, io.ErrShortWrite) || !slices.Equal(ends, []int{1, 1, 1, 1}) {
+		t.Errorf("the error is %v, and the trials have ended %v times", err, ends)
 	}
 }
