@@ -1,6 +1,7 @@
 package recordingcmd
 
 import (
+	"cmp"
 	"fmt"
 
 	"callboard/bridge/extensions/clip/folder"
@@ -61,15 +62,23 @@ func (q *querier) reportClips() {
 		return
 	}
 	written, problems := q.cut.written, q.cut.problems
-	for _, text := range problems {
-		q.clips.lost = true
-		q.env.Say(q.env.Stderr, "callboard query: %s", safetext.Line(text))
-	}
+	q.reportLostClips(q.cut)
 	var deleted int
 	if q.cut.written, deleted = clips.Kept(written); deleted > 0 {
 		q.env.Say(q.env.Stderr, "callboard query: warning: %s", clips.Deleted(deleted))
 	} else if len(written)+len(problems) == 0 {
-		q.env.Say(q.env.Stderr, "callboard query: no clips from %s, because no rule with record became true", safetext.Line(q.current.Name()))
+		q.env.Say(q.env.Stderr, "callboard query: no clips from %s, because no rule with record became true", safetext.Line(cmp.Or(q.title(), q.current.Name())))
+	}
+}
+
+// reportLostClips takes nil for a run without clips.
+func (q *querier) reportLostClips(cut *runClips) {
+	if cut == nil {
+		return
+	}
+	for _, text := range cut.problems {
+		q.clips.lost = true
+		q.env.Say(q.env.Stderr, "callboard query: %s", safetext.Line(text))
 	}
 }
 

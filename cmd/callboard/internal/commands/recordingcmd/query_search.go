@@ -57,7 +57,7 @@ func (q *querier) run(ctx context.Context, files []string) error {
 	q.apart = len(slices.DeleteFunc(slices.Clone(ranged), rangedRun.isAtRest)) > 1 || q.perFile || q.hasTrials
 	first := 0
 	for _, series := range runs.InSeries(ranged, func(r rangedRun) runs.Run { return r.Run }) {
-		if err := q.searchSeries(ctx, series, first); err != nil && q.apart {
+		if err := q.searchSeries(ctx, series, first); err != nil && q.apart && !errors.Is(err, q.misfit) {
 			return fmt.Errorf("%s: %w", q.title(), err)
 		} else if err != nil {
 			return err
@@ -111,6 +111,9 @@ func (q *querier) searchSeries(ctx context.Context, series []rangedRun, number i
 		}
 	}
 	if err != nil {
+		for _, unreported := range prepared[len(results):] {
+			q.reportLostClips(unreported.cut)
+		}
 		q.searchedRun = prepared[min(len(results), len(prepared)-1)]
 	}
 	return err
@@ -150,6 +153,7 @@ func (q *querier) prepare(ctx context.Context, earlier []searchedRun) (c search.
 	}
 	c = search.Config{Sources: q.current.Sources, Query: q.query, PerWorld: q.perWorld}
 	c.OnlyQuery = q.plot == "" && q.measures == nil
+	q.cut = nil
 	if q.current.Kind == recording.AtRest {
 		return c, nil
 	}

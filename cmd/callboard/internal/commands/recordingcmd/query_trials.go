@@ -53,6 +53,12 @@ func (q *querier) divideTrials(find findTrials) ([]runs.Run, error) {
 		}
 		trials = q.selectTrials(trials)
 	}
+	if len(trials) == 1 && trials[0].Kind == recording.Underway {
+		if q.measures != nil && q.measures.isSummary {
+			return nil, fmt.Errorf("%s: --summary has no trial, because only the time before the first reset is selected", q.current.Name())
+		}
+		trials[0].IsAlone = true
+	}
 	if !q.judges || q.from.Set {
 		return trials, nil
 	}
@@ -156,11 +162,6 @@ func (q *querier) selectTrials(trials []runs.Run) []runs.Run {
 	}
 	if selected == nil {
 		return trials
-	}
-	if !slices.ContainsFunc(selected, func(r runs.Run) bool { return r.Kind == recording.Attempt }) { // or nothing would be judged
-		for i := range selected {
-			selected[i].Kind = recording.Attempt
-		}
 	}
 	if skipped != nil {
 		q.env.Say(q.env.Stderr, "callboard query: --robot, --from or --to leaves out these trials: %s", strings.Join(skipped, ", "))

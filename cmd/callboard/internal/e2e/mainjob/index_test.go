@@ -103,26 +103,30 @@ func TestTimeInWhichRobotsAreUnderwayIsNoTrial(t *testing.T) {
 	expectQuery(t, files, "--eventually position.speed<0.2 --json", `^0 \{.*"outcome":"skip".*"trial":0,`)
 	expectQuery(t, files, "--never position.x>6", `^1 fail .*before trial 1\)\n(pass .*\n){3}`)
 	expectQuery(t, files, "--never position.x>6 --summary", `^1 RUNS +PASSED .*\n +3 +3 (?s:.*)fail .*before trial 1\)`)
-	expectQuery(t, files, "--eventually position.speed<0.2 --to @1", `^1 fail .*before trial 1\)\n`)
+	expectQuery(t, files, "--eventually position.speed<0.2 --to @1", `^1 error .*is no trial`)
+	expectQuery(t, files, "--eventually position.speed>0.2 --to @1", `^1 error .*is no trial`)
+	expectQuery(t, files, "--never position.x>6 --to @1", `^1 fail .*before trial 1\)\n`)
+	expectQuery(t, files, "--never position.x>9 --to @1 --summary", `^[12] (?s:.*)--summary has no trial`)
 	expectQuery(t, record(0), "--eventually position.speed<0.2", `^1 fail .*100 %\)\n$`)
 }
 
 func TestUnmarkedJumpToTheStartFailsNoTrialSilently(t *testing.T) {
-	record := func(driver string, landing float64) []string {
+	record := func(driver string, landing float64, steps int) []string {
 		p := newPartedRecording(t, "stage.log", "cave/a")
 		p.bases[0] = &player.Device{Addr: p.bases[0].Addr, Robot: "a", World: "cave", Driver: driver}
 		p.event(0, recording.Record{Kind: recording.Known, Device: p.bases[0]})
-		p.move(1, 50, 3, 0.2)
+		p.move(51-steps, 50, 3, 0.2)
 		p.move(51, 100, landing, 0.02)
 		return p.end()
 	}
 	const fast = "--eventually position.speed>0.1"
-	expectQuery(t, record("stage", 3), fast, `^1 error .*a jumps back to its start at @5.100.*record --broker`)
-	expectQuery(t, record("stage", 3), fast+" --to @5", `^0 pass `)
-	expectQuery(t, record("stage", 3), fast+" --from @5.1", `^1 fail `)
-	expectQuery(t, record("stage", 3), neverStalls, `^0 pass `)
-	expectQuery(t, record("stage", 9), fast, `^0 pass `)
-	expectQuery(t, record("p2os", 3), fast, `^0 pass `)
+	expectQuery(t, record("stage", 3, 50), fast, `^1 error .*a jumps back to its start at @5.100.*record --broker`)
+	expectQuery(t, record("stage", 3, 50), fast+" --to @5", `^0 pass `)
+	expectQuery(t, record("stage", 3, 50), fast+" --from @5.1", `^1 fail `)
+	expectQuery(t, record("stage", 3, 50), neverStalls, `^0 pass `)
+	expectQuery(t, record("stage", 3, 5), fast, `^1 error .*a jumps back to its start`)
+	expectQuery(t, record("stage", 9, 50), fast, `^0 pass `)
+	expectQuery(t, record("p2os", 3, 50), fast, `^0 pass `)
 }
 
 func TestReadingsInCSVHaveTheirTrial(t *testing.T) {
@@ -168,4 +172,34 @@ func compressed(t *testing.T, content []byte) []byte {
 		t.Fatal(err)
 	}
 	return packed.Bytes()
+}
+
+func TestRangeStillMissesARobotThatDiedInAnEarlierPart(t *testing.T) {
+	p := newPartedRecording(t, "parts.mcap", "cave/a", "cave/b")
+	p.mark(1, 0, 1)
+	p.drive(1, 20, 1)
+	p.event(1, recording.Record{Kind: recording.Down})
+	p.bases = p.bases[:1]
+	p.rotate()
+	p.drive(21, 22, 1)
+	p.rotate()
+	p.mark(2, 0)
+	p.drive(30, 80, 1)
+	files := p.end()
+	expectQuery(t, files, neverStalls, `^1 .*\nerror .*trial 2`)
+	expectQuery(t, files, neverStalls+" --from @3", `^1 error .*trial 2`)
+}
+
+func TestRobotSelectsOnlyTheTrialsAfterItHasJoined(t *testing.T) {
+	p := newPartedRecording(t, "parts.mcap", "cave/a")
+	p.mark(1, 0)
+	p.drive(1, 10, 1)
+	p.rotate()
+	p.drive(11, 20, 1)
+	p.mark(2, 0)
+	p.drive(30, 30, 1)
+	p.bases = append(p.bases, &player.Device{Addr: player.Addr{Robot: 6666, Interf: player.InterfacePosition2D}, Robot: "b", World: "cave", Annotation: p.bases[0].Annotation})
+	p.event(1, recording.Record{Kind: recording.Up})
+	p.drive(31, 300, 1)
+	expectQuery(t, p.end(), neverStalls+" --robot b", `^0 pass .*trial 2\)\n(?s:.*)leaves out these trials: 1`)
 }

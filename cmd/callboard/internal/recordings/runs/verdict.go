@@ -19,6 +19,9 @@ func (r Run) Correct(verdict *judge.Verdict, q *query.Query) {
 		}
 		if r.Kind == recording.Underway {
 			rule.Outcome = judge.Skip
+			if r.IsAlone { // or the command would succeed without evidence
+				rule.Outcome = judge.Error
+			}
 			rule.Failures = nil
 			rule.Reason = "the robots were already moving when the recording began, so the time before the first reset is no trial"
 			continue

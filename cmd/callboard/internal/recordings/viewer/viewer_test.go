@@ -122,7 +122,7 @@ func TestViewed(t *testing.T) {
 // TestMarks: notifications that are close are one mark, and marks are bounded.
 func TestMarks(t *testing.T) {
 	m := &marks{first: 100, apart: 1, newest: map[string]int{}}
-	for i, text := range []string{"100 a", "100.5 a", "100.75 b", "101.25 a", "103 a", "", "99 a"} {
+	for _, text := range []string{"100 a", "100.5 a", "100.75 b", "101.25 a", "103 a", "", "99 a"} {
 		if err := m.add([]byte(text), nil); err != nil {
 			t.Fatal(err)
 		}
