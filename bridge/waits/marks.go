@@ -13,15 +13,15 @@ const maxSilence = 3 * time.Second
 
 // marks knows which sources have delivered all their matches from before the timeout.
 type marks struct {
-	isMarked     map[string]bool // by source that has sent a notification
-	activeAt     time.Time       // the start of the unmarked sources' silence
-	isRefused    bool            // the broker has refused the marker
-	hasLostRobot bool            // so its source may never answer
+	isMarked  map[string]bool // by source that has sent a notification
+	activeAt  time.Time       // the start of the unmarked sources' silence
+	isRefused bool            // the broker has refused the marker
+	isAway    map[string]bool // the covered robots that have left, whose sources may never answer
 }
 
 // newMarks takes the numbers of a cursor.
 func newMarks(given map[string]uint64) marks {
-	m := marks{isMarked: map[string]bool{}}
+	m := marks{isMarked: map[string]bool{}, isAway: map[string]bool{}}
 	for source, num := range given {
 		if num > 0 && source != protocol.Corrections {
 			m.isMarked[source] = false
@@ -47,7 +47,7 @@ func (m *marks) isComplete() bool { return m.has(true) && !m.has(false) }
 // isSilent reports whether every source is marked, or has been silent for too long.
 func (m *marks) isSilent(now time.Time) bool {
 	limit := maxSilence
-	if m.hasLostRobot {
+	if len(m.isAway) > 0 {
 		limit = clockInterval
 	}
 	return !m.has(false) || now.Sub(m.activeAt) >= limit

@@ -146,7 +146,10 @@ func (o outbox) noteRobot(m *protocol.Robot) {
 		o.cursor.Clock.MayBeLate = true
 	}
 	if hasLeft && o.covers(m.Robot) {
-		o.marks.hasLostRobot = true
+		o.marks.isAway[m.Robot] = true
+	}
+	if m.State == protocol.RobotUp && m.Device == "" {
+		delete(o.marks.isAway, m.Robot)
 	}
 	switch {
 	case m.State == protocol.RobotOverflow && o.covers(m.Robot) && o.needsEveryMatch():

@@ -53,11 +53,13 @@ func (q *querier) divideTrials(find findTrials) ([]runs.Run, error) {
 		}
 		trials = q.selectTrials(trials)
 	}
-	if len(trials) == 1 && trials[0].Kind == recording.Underway {
+	if len(trials) > 0 && !slices.ContainsFunc(trials, func(r runs.Run) bool { return r.Kind == recording.Attempt }) {
 		if q.measures != nil && q.measures.isSummary {
 			return nil, fmt.Errorf("%s: --summary has no trial, because only the time before the first reset is selected", q.current.Name())
 		}
-		trials[0].IsAlone = true
+		for i := range trials {
+			trials[i].IsAlone = true
+		}
 	}
 	if !q.judges || q.from.Set {
 		return trials, nil
