@@ -81,7 +81,12 @@ func (s *notificationSearch) run(ctx context.Context, all ...runs.Run) error {
 	isTooLate := func(run runs.Run) bool {
 		return !slices.ContainsFunc(s.viewer.stretchesOf(run), func(one *stretch) bool { return one.From <= s.until()+maxLateness })
 	}
-	_, err := s.viewer.searchEach(ctx, slices.DeleteFunc(slices.Clone(all), isTooLate), s.configure)
+	begun := slices.DeleteFunc(slices.Clone(all), isTooLate)
+	if len(begun) == 0 { // a bad condition is still an error
+		_, err := s.query(s.until())
+		return err
+	}
+	_, err := s.viewer.searchEach(ctx, begun, s.configure)
 	return err
 }
 
