@@ -17,6 +17,8 @@ const (
 	replyInterval = time.Second
 	// clockInterval is the time between two looks at a robot's clock.
 	clockInterval = 500 * time.Millisecond
+	// leastClockInterval replaces it near the timeout.
+	leastClockInterval = 100 * time.Millisecond
 )
 
 func (s *Set) askLive(w *wait, answer clientapi.Answer) {
@@ -106,7 +108,7 @@ func (s *Set) markEnd(ctx context.Context, w *wait, began time.Time) {
 	w.mu.Lock()
 	clock := &w.cursor.Clock
 	hasBegun := clock.Elapsed > 0 || time.Since(began) >= clockInterval // so that a timeout of 0 tests the latest readings of every source
-	hasPassed := w.spec.Timeout != nil && (clock.isRung() || hasBegun && clock.hasReached(*w.spec.Timeout))
+	hasPassed := w.spec.Timeout != nil && (clock.isRung() || w.marks.has(true) || hasBegun && clock.hasReached(*w.spec.Timeout))
 	isDue := hasPassed && !w.isSleep() && !w.hasEnded() && !w.hasMarker
 	w.mu.Unlock()
 	if !isDue {
@@ -171,16 +173,17 @@ func (s *Set) countTime(ctx context.Context, w *wait, lookedAt *time.Time) (paus
 		return clockInterval
 	}
 	s.reviewTime(w)
-	if look.IsKnown {
-		return clockInterval
-	}
-	if len(w.timed) > 0 {
+	if !look.IsKnown && len(w.timed) > 0 {
 		clock.follow(w.timed[0])
 		w.timed = w.timed[1:]
 		return 0
 	}
 	if left := *w.spec.Timeout - clock.Elapsed; left > 0 && left < clockInterval.Seconds() {
-		return time.Duration(left*float64(time.Second)) + time.Microsecond
+		pause = time.Duration(left*float64(time.Second)) + time.Microsecond
+		if look.IsKnown {
+			return max(pause, leastClockInterval) // its time may stand still
+		}
+		return pause
 	}
 	return clockInterval
 }

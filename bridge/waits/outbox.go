@@ -25,14 +25,18 @@ func (o outbox) update(change func()) {
 	}
 }
 
+// Notify leaves out a source's notifications from its mark on. They are never acknowledged, so a resumed wait gets the mark again.
 func (o outbox) Notify(n protocol.Notify, _ time.Time) {
 	o.update(func() {
-		match := matchOf(n)
-		if o.marks.isMarked[n.Source] { // it is from after the timeout
-			match = nil
+		if o.marks.isMarked[n.Source] {
+			return
 		}
 		o.marks.noteNotification(n.Source, time.Now())
-		o.inbox.add(item{source: n.Source, seq: n.Seq, match: match, arrived: time.Now(), isLapse: o.blindness.noteState(match)})
+		isMark := n.Source != protocol.Corrections && slices.ContainsFunc(n.Subscriptions, isPastTimeout)
+		if !isMark {
+			match := matchOf(n)
+			o.inbox.add(item{source: n.Source, seq: n.Seq, match: match, arrived: time.Now(), isLapse: o.blindness.noteState(match)})
+		}
 		for _, m := range n.Subscriptions {
 			if !m.Blind && n.Source != protocol.Corrections {
 				o.noteRead(n.Robot)
@@ -40,12 +44,14 @@ func (o outbox) Notify(n protocol.Notify, _ time.Time) {
 			if m.ID == timerID && m.State != nil && !m.Blind {
 				o.noteTimer(n.Source, n.Robot, *m.State)
 			}
-			if m.ID == markerID {
-				o.noteMarker(n.Source)
-			}
+		}
+		if isMark {
+			o.noteMarker(n.Source)
 		}
 	})
 }
+
+func isPastTimeout(m protocol.Matched) bool { return m.ID == deadlineID || m.ID == markerID }
 
 // noteMarker ends the wait once no source has earlier matches left. If one never answers, reviewTime ends it.
 func (o outbox) noteMarker(source string) {
@@ -56,6 +62,7 @@ func (o outbox) noteMarker(source string) {
 	if o.marks.isComplete() {
 		o.timeOut()
 	}
+	wake.Signal(o.hasTimer)
 }
 
 func (o outbox) noteTimer(source, robot string, hasRung bool) {
@@ -75,7 +82,6 @@ func (o outbox) noteTimer(source, robot string, hasRung bool) {
 	case !clock.isRung():
 	case o.needsEveryMatch(): // the ring is in order only with the matches of its own source
 		o.noteMarker(source)
-		wake.Signal(o.hasTimer)
 	default:
 		o.timeOut()
 	}
@@ -167,6 +173,7 @@ func (o outbox) noteRobot(m *protocol.Robot) {
 func (o outbox) noteGap(m *protocol.Gap) {
 	o.cursor.Clock.MayBeLate = true
 	switch {
+	case o.marks.isMarked[m.Source]: // the gap is after the timeout
 	case o.needsEveryMatch():
 		o.failWith(fail(protocol.CodeLost, "notifications were lost (%s), so a match may be missing", m.Why))
 	case m.To != nil:

@@ -15,8 +15,9 @@ import (
 
 // The subscriptions that end a live wait.
 const (
-	timerID  = "timer"  // becomes true at the timeout
-	markerID = "marker" // is made once the counted time has passed, so its first state follows the earlier matches
+	timerID    = "timer"    // becomes true at the timeout
+	deadlineID = "deadline" // likewise, but it begins at a new reading, so it is never early
+	markerID   = "marker"   // is made once the counted time has passed, so its first state follows the earlier matches
 )
 
 // wait is one open wait. Its fields below mu belong to that.
@@ -69,7 +70,11 @@ func (w *wait) hello(broker string, hasTimer bool) protocol.Hello {
 	}
 	if hasTimer && w.spec.Timeout != nil && !w.spec.End {
 		const leastTime = 0.001 // s, so that the latest readings are tested first
-		m.Subscriptions = append(m.Subscriptions, trueAfter(timerID, w.spec.Robots, max(*w.spec.Timeout, leastTime)))
+		timer := trueAfter(timerID, w.spec.Robots, max(*w.spec.Timeout, leastTime))
+		m.Subscriptions = append(m.Subscriptions, timer)
+		if !w.isSleep() && !w.hasOneRobot() {
+			m.Subscriptions = append(m.Subscriptions, deadlineOf(timer))
+		}
 	}
 	return m
 }
@@ -81,6 +86,16 @@ func trueAfter(id string, robots []string, seconds float64) protocol.Subscriptio
 		For: seconds, Select: map[string]string{"none": "0"},
 	}
 }
+
+// deadlineOf returns a subscription that matches once for each robot, at most one reading after its timer.
+func deadlineOf(timer protocol.Subscription) protocol.Subscription {
+	timer.ID = deadlineID
+	timer.Trigger = protocol.TriggerRising
+	timer.Initial = false
+	return timer
+}
+
+func (w *wait) hasOneRobot() bool { return len(w.spec.Robots) == 1 && w.firstNamed() != "" }
 
 func (w *wait) isSleep() bool { return w.spec.Condition == "" }
 

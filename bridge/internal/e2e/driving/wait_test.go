@@ -581,6 +581,42 @@ func TestWaitEndsAfterTheMatchesOfEachSource(t *testing.T) {
 	})
 }
 
+func TestWaitAcceptsNoMatchFromAfterItsTimeout(t *testing.T) {
+	paths := map[string]memnet.Path{"a backlog": {Kbit: 30}, "a long delay": {Delay: 700 * time.Millisecond}}
+	for name, path := range paths {
+		for _, moveAt := range []time.Duration{time.Hour, 10600 * time.Millisecond} {
+			atTwoSources(t, fmt.Sprint(name, ", a reconnect after ", moveAt), func(s *site, robots []string) {
+				s.source.Cable.SetPath(s.edge.Cable, path)
+				defer time.AfterFunc(moveAt, func() { s.Must(s.program.Move(s.Context(), s.edge.WebSocketURL())) }).Stop()
+				all, err := s.program.watch(callboard.Wait{Condition: "laser.count > 0", Robots: robots, Timeout: 10 * time.Second})
+				s.Must(err)
+				counts := map[string]float64{}
+				for _, match := range all {
+					counts[match.Robot]++
+				}
+				for _, robot := range robots {
+					wantNear(s.Rig, "the count of scans of "+robot, counts[robot], 10/rig.Period.Seconds(), 2)
+				}
+			})
+		}
+	}
+	atTwoSources(t, "a late match of a robot that reports only changes", func(s *site, robots []string) {
+		door := start(s.Rig, callboard.Config{Client: "door"}, s.source)
+		report := func(isOpen bool) {
+			s.Must(door.Publish(s.Context(), callboard.Reading{Robot: "door", Fields: map[string]any{"open": isOpen}}))
+		}
+		report(false)
+		time.Sleep(time.Minute)
+		s.source.Cable.SetPath(s.edge.Cable, memnet.Path{Delay: 700 * time.Millisecond})
+		for _, at := range []time.Duration{2000, 9500, 11200} { // the wait reaches the door's broker after 0.7 s
+			defer time.AfterFunc(at*time.Millisecond, func() { report(true) }).Stop()
+		}
+		all, err := s.program.watch(callboard.Wait{Condition: "robot == 'door'", Robots: []string{"r1", "door"}, Timeout: 10 * time.Second})
+		s.Must(err)
+		wantNear(s.Rig, "the count of matches", float64(len(all)), 2, 0)
+	})
+}
+
 func TestCommandTimeoutWaitsForTheProgram(t *testing.T) {
 	settings := laneSettings{r0: "command_timeout = 0.3\n"}
 	inLane(t, "in a wait", settings, func(s *lane) {
