@@ -136,6 +136,9 @@ func (r *robot) advance(now float64) {
 		r.session.owner.supplyChanges.Add(1)
 	}
 	r.reviewTopics()
+	if r.matching.Inputs().TakeStreamChange() {
+		r.noteRecordChange()
+	}
 	if subscribe.ServesLimit(r.matching) {
 		r.hasServedLimit.Store(true)
 	}

@@ -6,10 +6,23 @@ import (
 	"callboard/subscribe/input"
 )
 
+// saveStreams keeps the streams that a limit may depend on. They outlast a change of the robot's devices, as its publishers do.
 func saveStreams(r *robot) any {
 	if !r.recordsFaults() {
 		return nil
 	}
+	return knownStreams(r)
+}
+
+// saveDeviceStreams keeps those of any other robot, so that `for` does not count a silence just after a restart.
+func saveDeviceStreams(r *robot) any {
+	if r.recordsFaults() {
+		return nil
+	}
+	return knownStreams(r)
+}
+
+func knownStreams(r *robot) any {
 	if streams := r.views()[0].Inputs().Streams(); len(streams) > 0 {
 		return streams
 	}

@@ -14,10 +14,11 @@ const (
 // rhythmMemory is the number of messages without a rhythm after which an earlier one is forgotten.
 const rhythmMemory = 8
 
-// Stream describes an undeclared input that has turned out to be a stream. Its JSON is a stored format.
+// Stream describes odometry, or an undeclared input, that has turned out to be a stream. Its JSON is a stored format.
 type Stream struct {
 	Period    float64 `json:"period,omitempty"`    // s, roughly; 0: unknown
 	Sustained bool    `json:"sustained,omitempty"` // otherwise it has only had a rhythm, which may be chance
+	AtRest    bool    `json:"at_rest,omitempty"`   // see Input.StreamsAtRest
 }
 
 // habit is what an undeclared input's messages show.
@@ -49,6 +50,7 @@ func (h *habit) extendRun(at float64) (hasRested bool) {
 
 func (h *habit) recall(known Stream) {
 	known.Sustained = known.Sustained || h.Sustained
+	known.AtRest = known.AtRest || h.AtRest
 	h.Stream = known
 	h.isStream = true
 	h.isRecalled = true
@@ -82,12 +84,13 @@ func (r *Record) learnHabit(in *Input, at moment) {
 	} else {
 		in.updateHabit(at.running)
 	}
+	isRemembered := in.isGuessed() || in.isOdometry() && h.Sustained
 	switch {
-	case h.isStream == wasStream && h.Stream == before, !in.isGuessed():
+	case h.isStream == wasStream && h.Stream == before, !isRemembered:
 	case h.isStream:
-		r.rememberStream(in.Name, h.Stream)
+		r.noteStream(in)
 	default:
-		delete(r.streams, in.Name)
+		r.forgetStream(in.Name)
 	}
 }
 
@@ -143,7 +146,20 @@ func (in *Input) isSteadyBy(period *Period) bool {
 func (r *Record) recallStream(in *Input) {
 	if known, found := r.streams[in.Name]; found {
 		in.habit.recall(known)
+		in.StreamsAtRest = in.StreamsAtRest || known.AtRest
 	}
+}
+
+// NoteStreamAtRest sets a base's StreamsAtRest, also for later connections.
+func (r *Record) NoteStreamAtRest(base *Input) {
+	base.StreamsAtRest = true
+	base.habit.AtRest = true
+	r.noteStream(base)
+}
+
+func (r *Record) noteStream(in *Input) {
+	r.rememberStream(in.Name, in.habit.Stream)
+	r.hasStreamChange = true
 }
 
 func (r *Record) rememberStream(name string, s Stream) {
@@ -153,7 +169,21 @@ func (r *Record) rememberStream(name string, s Stream) {
 	r.streams[name] = s
 }
 
-// Streams returns the undeclared inputs that have turned out to be streams, in any connection, by name.
+func (r *Record) forgetStream(name string) {
+	if _, isKnown := r.streams[name]; isKnown {
+		delete(r.streams, name)
+		r.hasStreamChange = true
+	}
+}
+
+// TakeStreamChange reports whether readings or ForgetRhythm have changed the Streams since its last call.
+func (r *Record) TakeStreamChange() bool {
+	hasChange := r.hasStreamChange
+	r.hasStreamChange = false
+	return hasChange
+}
+
+// Streams returns the inputs that have turned out to be streams, in any connection, by name.
 func (r *Record) Streams() map[string]Stream { return maps.Clone(r.streams) }
 
 // ExpectStreams takes the Streams of an earlier observer. A dead stream's last message may be sent
@@ -180,7 +210,7 @@ func (r *Record) HasLostRhythm(in *Input) bool {
 
 // ForgetRhythm makes an undeclared input report events again, until it shows a new rhythm.
 func (r *Record) ForgetRhythm(in *Input) {
-	delete(r.streams, in.Name)
+	r.forgetStream(in.Name)
 	in.habit = habit{}
 	in.messages = Period{}
 	in.formerGaps = 0

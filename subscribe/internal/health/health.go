@@ -38,7 +38,7 @@ func (h *Inputs) Take(a *view.Arrival) {
 	h.Stamps.Take(a, h.Robot.Inputs())
 	if a.IsBase() {
 		h.jumps.take(a)
-		h.standing.take(a, h.Robot.BaseInput())
+		h.standing.take(a, h.Robot)
 	}
 	if h.IsSupplied {
 		h.validity.take(a)

@@ -3,7 +3,6 @@ package health
 import (
 	"math"
 
-	"callboard/subscribe/input"
 	"callboard/subscribe/view"
 )
 
@@ -15,14 +14,14 @@ const (
 	poseNoise = 0.001
 )
 
-// standingDetector sets Input.StreamsAtRest of a robot's base, also after a reconnect.
+// standingDetector finds out whether a robot's base streams at rest.
 type standingDetector struct {
-	repeats  int
-	streamer string // the name of the base, once it has streamed at rest
+	repeats int
 }
 
 // take takes a reading of the base.
-func (d *standingDetector) take(a *view.Arrival, base *input.Input) {
+func (d *standingDetector) take(a *view.Arrival, robot *view.Robot) {
+	base := robot.BaseInput()
 	if base.StreamsAtRest {
 		return
 	}
@@ -32,9 +31,8 @@ func (d *standingDetector) take(a *view.Arrival, base *input.Input) {
 		d.repeats = 0
 	}
 	if d.repeats >= standingRepeats && base.IsStream() {
-		d.streamer = base.Name
+		robot.Inputs().NoteStreamAtRest(base)
 	}
-	base.StreamsAtRest = d.streamer == base.Name
 }
 
 func isRepeatAtRest(before, after *view.Position) bool {

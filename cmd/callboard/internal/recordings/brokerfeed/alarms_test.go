@@ -7,6 +7,7 @@ import (
 	"os"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -156,4 +157,31 @@ func alarmsUnderFaults(r *rig.Rig, seed uint64) (live alarms, recorded answers) 
 	}
 	time.Sleep(5 * time.Second)
 	return liveAlarms(), ask(r, finish(), query.Config{Subscriptions: risingAlarms()})
+}
+
+// A restarted broker has only its store to tell a silent base from a parked one.
+func TestForSkipsASilenceJustAfterARestart(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
+		r := rig.Of(t)
+		robot := &rig.Robot{}
+		row := r.Row(r.Player(robot).Table("r0"), "")
+		row[1].AwaitRobots(1)
+		liveAlarms := watchAlarms(r, row[1])
+		time.Sleep(3 * time.Second)
+		row[0].Kill()
+		robot.Mute(true)
+		row[0].Start()
+		time.Sleep(3 * time.Second)
+		robot.ReportStall(true)
+		robot.Mute(false)
+		time.Sleep(rig.Period)
+		robot.Mute(true)
+		time.Sleep(7 * time.Second)
+		robot.Mute(false)
+		time.Sleep(time.Second)
+		got := fmt.Sprint(liveAlarms()["r0"])
+		if !strings.Contains(got, "stall at") || strings.Contains(got, "long stall") || strings.Contains(got, "stuck") {
+			t.Errorf("the alarms are %s; expected a stall, but none that needs `for`", got)
+		}
+	})
 }
