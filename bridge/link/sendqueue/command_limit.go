@@ -6,15 +6,21 @@ const (
 	// commandDelay replaces targetDelay for commandSpan after a command, whose age includes that wait.
 	commandDelay = 50 * time.Millisecond
 	commandSpan  = 3 * time.Second
+
+	// For nearLimitSpan after a queue, the limit grows only by slowGrowth in a round trip.
+	// Late receipts overstate the bytes in flight, so growth by those would overshoot.
+	nearLimitSpan = 500 * time.Millisecond
+	slowGrowth    = 1.2
 )
 
 // commandLimit is the smaller limit of a Window while commands cross its link. It follows
 // each mark at once, because a controller cannot wait until a standing queue has shown.
 type commandLimit struct {
-	bytes     int64
-	until     time.Duration
-	isOn      bool
-	growsFrom time.Duration // receipts come in bursts, so one early mark among late ones shows no room
+	bytes          int64
+	until          time.Duration
+	isOn           bool
+	growsFrom      time.Duration // receipts come in bursts, so one early mark among late ones shows no room
+	nearLimitUntil time.Duration
 	// otherDelay is the part of the marks' delay that remains without a backlog in flight.
 	// A longer path causes it, or other programs' traffic.
 	otherDelay time.Duration
@@ -35,8 +41,13 @@ func (c *commandLimit) confirm(m mark, roundTrip, queued, now time.Duration) {
 		fitted := int64(factor * float64(min(m.inFlight, m.limit))) // the last write may exceed the limit
 		c.bytes = max(min(c.bytes, fitted), markBytes)
 		c.growsFrom = now + roundTrip
+		c.nearLimitUntil = now + nearLimitSpan
 	} else if now >= c.growsFrom {
-		c.bytes = max(c.bytes, int64(factor*float64(m.inFlight)))
+		grown := int64(factor * float64(m.inFlight))
+		if now < c.nearLimitUntil {
+			grown = min(grown, int64(slowGrowth*float64(m.limit)))
+		}
+		c.bytes = max(c.bytes, grown)
 	}
 }
 
