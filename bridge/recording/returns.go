@@ -18,9 +18,10 @@ const (
 
 // Return is a jump of a robot back to its start, which no reset in the recording explains. It may begin a trial.
 type Return struct {
-	Robot string  `json:"robot"`
-	World string  `json:"world"`
-	Time  float64 `json:"time"` // s
+	Robot  string  `json:"robot"`
+	World  string  `json:"world"`
+	Before float64 `json:"before"` // s, of the last position before the jump
+	Time   float64 `json:"time"`   // s, of the first after it
 }
 
 // returns finds each Return.
@@ -70,7 +71,7 @@ func (r *returns) take(rec *Record, epoch epochOf) {
 		return left <= samePlace && (hasJumped || step > leastReturn+driven && left <= step/2)
 	}
 	if slices.ContainsFunc(base.starts, isReturnTo) {
-		r.found = append(r.found, foundReturn{epoch, Return{rec.Robot, rec.World, stamp}})
+		r.found = append(r.found, foundReturn{epoch, Return{Robot: rec.Robot, World: rec.World, Before: base.stamp, Time: stamp}})
 	} else if hasJumped && len(base.starts) < maxPlaces {
 		base.starts = append(base.starts, at)
 	}

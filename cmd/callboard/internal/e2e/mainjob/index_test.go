@@ -120,7 +120,7 @@ func TestUnmarkedJumpToTheStartFailsNoTrialSilently(t *testing.T) {
 		return p.end()
 	}
 	const fast = "--eventually position.speed>0.1"
-	expectQuery(t, record("stage", 3, 50), fast, `^1 error .*a jumps back to its start at @5.100.*record --broker`)
+	expectQuery(t, record("stage", 3, 50), fast, `^1 error .*a jumps back to its start between @5.000 and @5.100.*record --broker`)
 	expectQuery(t, record("stage", 3, 50), fast+" --to @5", `^0 pass `)
 	expectQuery(t, record("stage", 3, 50), fast+" --from @5.1", `^1 fail `)
 	expectQuery(t, record("stage", 3, 50), neverStalls, `^0 pass `)
