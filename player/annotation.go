@@ -36,7 +36,7 @@ type Annotation struct {
 	Trial uint32
 	// Resetting says that a reset is placing the world's models. The readings belong to no trial.
 	Resetting bool
-	// ReportsResets says, of a position2d, that a reset changes Trial. A jump without that is no reset.
+	// ReportsResets says, of a position2d, that its simulator changes Trial at a reset.
 	ReportsResets bool
 	// HasSimulatorTrial says that Trial and Resetting come from callboard sim, and not from a broker.
 	// It is neither passed on nor stored.

@@ -14,6 +14,8 @@ const (
 	samePlace = 0.2
 	// maxPlaces bounds the starts that are kept of a base.
 	maxPlaces = 16
+	// simulatorDriver is the driver of a base in Stage and in the built-in simulator.
+	simulatorDriver = "stage"
 )
 
 // Return is a jump of a robot back to its start, which no reset in the recording explains. It may begin a trial.
@@ -42,6 +44,7 @@ func (p point) distanceTo(other point) float64 { return math.Hypot(p.x-other.x, 
 // baseTrack is a base in its latest epoch.
 type baseTrack struct {
 	epoch  epochOf
+	trial  uint32  // its own mark, which can change after that of its world
 	starts []point // the origin of its odometry, its first position, and those to which it has jumped
 	at     point
 	stamp  float64 // s
@@ -53,14 +56,19 @@ func newReturns() *returns { return &returns{bases: map[place]*baseTrack{}} }
 // take takes a message.
 func (r *returns) take(rec *Record, epoch epochOf) {
 	now, isFromBase := odometryOf(rec)
-	if !isFromBase || !hidesResets(rec) {
+	if !isFromBase || rec.Device.Driver != simulatorDriver {
 		return
 	}
+	if rec.isBetweenTrials() {
+		delete(r.bases, place{rec.Robot, rec.Header.Addr})
+		return
+	}
+	trial := rec.Device.Annotation.Trial
 	at := point{now.pose[0], now.pose[1]}
 	stamp := rec.Header.Timestamp
 	base := r.bases[place{rec.Robot, rec.Header.Addr}]
-	if base == nil || base.epoch != epoch {
-		base = &baseTrack{epoch: epoch, starts: []point{{}, at}, at: at, stamp: stamp}
+	if base == nil || base.epoch != epoch || base.trial != trial {
+		base = &baseTrack{epoch: epoch, trial: trial, starts: []point{{}, at}, at: at, stamp: stamp}
 		r.bases[place{rec.Robot, rec.Header.Addr}] = base
 	}
 	driven := max(base.speed, now.speed) * math.Abs(stamp-base.stamp)
@@ -78,11 +86,6 @@ func (r *returns) take(rec *Record, epoch epochOf) {
 	base.at = at
 	base.stamp = stamp
 	base.speed = now.speed
-}
-
-// hidesResets reports whether a message is from a simulator whose resets the recorder could not see.
-func hidesResets(rec *Record) bool {
-	return rec.Device.Driver == "stage" && !rec.Device.Annotation.ReportsResets && rec.Device.Annotation.Trial == 0
 }
 
 func (r *returns) addTo(x *Index) {

@@ -60,5 +60,8 @@ func (f *File) missingWorld() error {
 		return nil
 	}
 	archive := filepath.Base(WorldName(f.name))
+	if firstPart, number := ParsePartName(f.name); number > 1 {
+		archive += " or " + filepath.Base(WorldName(firstPart))
+	}
 	return f.warning(fmt.Sprintf("%s is missing, so the recorded world, zones and settings do not apply; move and rename it with the log", archive))
 }

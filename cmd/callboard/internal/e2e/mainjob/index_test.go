@@ -203,3 +203,22 @@ func TestRobotSelectsOnlyTheTrialsAfterItHasJoined(t *testing.T) {
 	p.drive(31, 300, 1)
 	expectQuery(t, p.end(), neverStalls+" --robot b", `^0 pass .*trial 2\)\n(?s:.*)leaves out these trials: 1`)
 }
+
+func TestAProgramsOwnJumpInAMarkedTrialIsAnError(t *testing.T) {
+	record := func(isReset bool) []string {
+		p := newPartedRecording(t, "stage.log", "cave/a")
+		p.bases[0] = &player.Device{Addr: p.bases[0].Addr, Robot: "a", World: "cave", Driver: "stage"}
+		p.annotate(0, player.Annotation{Trial: 1, ReportsResets: true})
+		p.move(1, 50, 3, 0.2)
+		if isReset {
+			p.annotate(0, player.Annotation{Trial: 1, Resetting: true})
+			p.move(51, 52, 3, 0)
+			p.mark(2, 0)
+		}
+		p.move(53, 100, 3, 0.02)
+		return p.end()
+	}
+	const fast = "--eventually position.speed>0.1"
+	expectQuery(t, record(false), fast, `^1 error .*a jumps back to its start`)
+	expectQuery(t, record(true), fast, `^1 skip .*before trial 1\)\nfail .*trial 1\)`)
+}

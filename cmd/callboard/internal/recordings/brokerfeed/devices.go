@@ -19,7 +19,6 @@ func (b *brokerSource) update(r *brokerRobot, d *player.Device) {
 
 // annotate sets the annotation of d.
 func (b *brokerSource) annotate(r *brokerRobot, d *player.Device, a player.Annotation) {
-	a.ReportsResets = a.ReportsResets || d.Annotation.ReportsResets
 	if a == d.Annotation {
 		return
 	}
@@ -41,9 +40,6 @@ func (b *brokerSource) listed(r *brokerRobot, d *player.Device) {
 		d.Annotation.Trial = old.Annotation.Trial
 		d.Annotation.Resetting = old.Annotation.Resetting
 		d.Annotation.Silent = old.Annotation.Silent
-	}
-	if r.isSimulated && d.Interf == player.InterfacePosition2D {
-		d.Annotation.ReportsResets = true
 	}
 	if !reflect.DeepEqual(d, old) {
 		b.update(r, d)

@@ -10,8 +10,6 @@ import (
 	"callboard/bridge/recording/recorder"
 	callboard "callboard/clients/go"
 	"callboard/internal/testing/rig"
-	"callboard/player"
-	"callboard/player/server"
 	"callboard/sim/simdriver"
 	"callboard/sim/simtest"
 
@@ -53,9 +51,6 @@ func trialsOf(r *rig.Rig, file *recording.File) map[string][]string {
 		}
 		a := rec.Device.Annotation
 		name := rec.Robot + " " + rec.Device.Addr.String()
-		if a.ReportsResets != (rec.Device.Interf == player.InterfacePosition2D) {
-			r.Fatalf("%s has the annotation %+v", name, a)
-		}
 		if previous, isKnown := latest[name]; !isKnown {
 			trials[name] = []string{fmt.Sprint(a.Trial)}
 		} else if a.Trial != previous {
@@ -127,40 +122,6 @@ func TestTheSimulatorBeginsATrialIfItsBrokerFails(t *testing.T) {
 		time.Sleep(15 * time.Second)
 		if got := trialsOf(r, finish())["r0 ranger:0"]; len(got) != 2 {
 			t.Errorf("the trials are %q, want 2", got)
-		}
-	})
-}
-
-// stageWorld is a simulation device that refuses every request.
-type stageWorld struct{ rig.Robot }
-
-func (*stageWorld) Devices() []server.DeviceInfo {
-	return []server.DeviceInfo{{Interf: player.InterfaceSimulation, Driver: "stage"}}
-}
-
-func (*stageWorld) Run(ctx context.Context) error {
-	<-ctx.Done()
-	return nil
-}
-
-func TestOnlyABrokerReportsTheResetsOfStage(t *testing.T) {
-	rig.Simulate(t, func(t *testing.T) {
-		r := rig.Of(t)
-		stage := r.Player(&rig.Robot{Driver: "stage"}, &stageWorld{})
-		broker := r.Broker("b", stage.Table("r0"))
-		broker.AwaitRobots(1)
-		finishes := map[bool]func() *recording.File{true: recordBroker(r, broker), false: recordServers(r, stage.Address)}
-		time.Sleep(5 * time.Second)
-		for want, finish := range finishes {
-			got := map[bool]int{}
-			eachRecord(r, finish(), func(rec *recording.Record) {
-				if rec.Kind == recording.Data {
-					got[rec.Device.Annotation.ReportsResets]++
-				}
-			})
-			if got[want] == 0 || got[!want] > 0 {
-				t.Errorf("ReportsResets is %v of the readings, want %t", got, want)
-			}
 		}
 	})
 }

@@ -61,7 +61,6 @@ type brokerRobot struct {
 	isRecorded          bool   // it has been up
 	state               string // as listed last; "" if it has not been listed since it left
 	since               float64
-	isSimulated         bool // its broker can reset it
 
 	readAt           map[string]time.Time // by device, the log time of its latest reading in this session
 	unplacedSilences map[string]bool      // devices that were reported as silent while readings were delayed
@@ -159,7 +158,6 @@ func (b *brokerSource) list(ctx context.Context) error {
 			continue
 		}
 		r.world, r.player, r.state, r.since = one.World, one.Player, one.State, one.Since
-		r.isSimulated = one.Simulated && one.Replay == ""
 		if r.server.Robot == 0 && r.player != "" {
 			r.server = b.servers.assign(r.player)
 		}

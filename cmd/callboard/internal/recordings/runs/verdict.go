@@ -32,8 +32,8 @@ func (r Run) Correct(verdict *judge.Verdict, q *query.Query) {
 		})
 		if k >= 0 && rule.Outcome == judge.Pass {
 			rule.Outcome = judge.Error
-			rule.Reason = fmt.Sprintf("%s jumps back to its start between @%.3f and @%.3f, so this may be several trials; Stage does not report resets, "+
-				"so record them with record --broker, or judge one trial with --from and --to", r.Returns[k].Robot, r.Returns[k].Before, r.Returns[k].Time)
+			rule.Reason = fmt.Sprintf("%s jumps back to its start between @%.3f and @%.3f, so this may be several trials; "+
+				"begin each with the command reset and use record --broker, or judge one trial with --from and --to", r.Returns[k].Robot, r.Returns[k].Before, r.Returns[k].Time)
 		}
 	}
 }
