@@ -136,7 +136,7 @@ func (r *robot) advance(now float64) {
 		r.session.owner.supplyChanges.Add(1)
 	}
 	r.reviewTopics()
-	if r.matching.Inputs().TakeStreamChange() {
+	if r.matching.Inputs().TakeOdometryChange() {
 		r.noteRecordChange()
 	}
 	if subscribe.ServesLimit(r.matching) {

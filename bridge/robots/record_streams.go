@@ -2,31 +2,28 @@ package robots
 
 import (
 	"encoding/json"
+	"maps"
 
 	"callboard/subscribe/input"
 )
 
-// saveStreams keeps the streams that a limit may depend on. They outlast a change of the robot's devices, as its publishers do.
+// saveStreams keeps the guesses that a limit may depend on. They outlast a change of the robot's devices, as its publishers do.
 func saveStreams(r *robot) any {
-	if !r.recordsFaults() {
-		return nil
-	}
-	return knownStreams(r)
+	return streamsWhere(r, func(s input.Stream) bool { return r.recordsFaults() && !s.IsOdometry })
 }
 
-// saveDeviceStreams keeps those of any other robot, so that `for` does not count a silence just after a restart.
-func saveDeviceStreams(r *robot) any {
-	if r.recordsFaults() {
-		return nil
-	}
-	return knownStreams(r)
+// saveOdometry keeps how the robot's bases report, so that a restarted broker does not take a silent one for parked.
+func saveOdometry(r *robot) any {
+	return streamsWhere(r, func(s input.Stream) bool { return s.IsOdometry })
 }
 
-func knownStreams(r *robot) any {
-	if streams := r.views()[0].Inputs().Streams(); len(streams) > 0 {
-		return streams
+func streamsWhere(r *robot, isKept func(input.Stream) bool) any {
+	streams := r.views()[0].Inputs().Streams()
+	maps.DeleteFunc(streams, func(_ string, s input.Stream) bool { return !isKept(s) })
+	if len(streams) == 0 {
+		return nil
 	}
-	return nil
+	return streams
 }
 
 func restoreStreams(r *robot, encoded []byte) error {

@@ -16,9 +16,11 @@ const rhythmMemory = 8
 
 // Stream describes odometry, or an undeclared input, that has turned out to be a stream. Its JSON is a stored format.
 type Stream struct {
-	Period    float64 `json:"period,omitempty"`    // s, roughly; 0: unknown
-	Sustained bool    `json:"sustained,omitempty"` // otherwise it has only had a rhythm, which may be chance
-	AtRest    bool    `json:"at_rest,omitempty"`   // see Input.StreamsAtRest
+	Period      float64 `json:"period,omitempty"`    // s, roughly; 0: unknown
+	Sustained   bool    `json:"sustained,omitempty"` // otherwise it has only had a rhythm, which may be chance
+	AtRest      bool    `json:"at_rest,omitempty"`   // see Input.StreamsAtRest
+	IsOdometry  bool    `json:"odometry,omitempty"`
+	IsSimulated bool    `json:"simulated,omitempty"` // of odometry, which says nothing of a real robot at the same address
 }
 
 // habit is what an undeclared input's messages show.
@@ -90,7 +92,7 @@ func (r *Record) learnHabit(in *Input, at moment) {
 	case h.isStream:
 		r.noteStream(in)
 	default:
-		r.forgetStream(in.Name)
+		delete(r.streams, in.Name)
 	}
 }
 
@@ -144,7 +146,9 @@ func (in *Input) isSteadyBy(period *Period) bool {
 }
 
 func (r *Record) recallStream(in *Input) {
-	if known, found := r.streams[in.Name]; found {
+	known, found := r.streams[in.Name]
+	isOfOtherServer := known.IsOdometry && known.IsSimulated != (r.Server == SimulatedServer)
+	if found && !isOfOtherServer {
 		in.habit.recall(known)
 		in.StreamsAtRest = in.StreamsAtRest || known.AtRest
 	}
@@ -158,8 +162,10 @@ func (r *Record) NoteStreamAtRest(base *Input) {
 }
 
 func (r *Record) noteStream(in *Input) {
+	in.habit.IsOdometry = in.isOdometry()
+	in.habit.IsSimulated = in.isOdometry() && r.Server == SimulatedServer
 	r.rememberStream(in.Name, in.habit.Stream)
-	r.hasStreamChange = true
+	r.hasOdometryChange = r.hasOdometryChange || in.isOdometry()
 }
 
 func (r *Record) rememberStream(name string, s Stream) {
@@ -169,17 +175,10 @@ func (r *Record) rememberStream(name string, s Stream) {
 	r.streams[name] = s
 }
 
-func (r *Record) forgetStream(name string) {
-	if _, isKnown := r.streams[name]; isKnown {
-		delete(r.streams, name)
-		r.hasStreamChange = true
-	}
-}
-
-// TakeStreamChange reports whether readings or ForgetRhythm have changed the Streams since its last call.
-func (r *Record) TakeStreamChange() bool {
-	hasChange := r.hasStreamChange
-	r.hasStreamChange = false
+// TakeOdometryChange reports whether the Streams of odometry have changed since its last call.
+func (r *Record) TakeOdometryChange() bool {
+	hasChange := r.hasOdometryChange
+	r.hasOdometryChange = false
 	return hasChange
 }
 
@@ -210,7 +209,7 @@ func (r *Record) HasLostRhythm(in *Input) bool {
 
 // ForgetRhythm makes an undeclared input report events again, until it shows a new rhythm.
 func (r *Record) ForgetRhythm(in *Input) {
-	r.forgetStream(in.Name)
+	delete(r.streams, in.Name)
 	in.habit = habit{}
 	in.messages = Period{}
 	in.formerGaps = 0

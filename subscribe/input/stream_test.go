@@ -148,3 +148,21 @@ func TestLatchedMessageOfEachConnectionFreesNoRobot(t *testing.T) {
 		t.Error("the second message of a connection is not current")
 	}
 }
+
+func TestOdometryOfASimulatorSaysNothingOfARealRobot(t *testing.T) {
+	newBase := func(r *Record) *Input {
+		base := &Input{Name: "position2d:0", isPosition: true}
+		r.Add(base)
+		return base
+	}
+	simulated := &Record{Live: true, Server: SimulatedServer}
+	simulated.NoteStreamAtRest(newBase(simulated))
+	for server, want := range map[Server]bool{SimulatedServer: true, RealServer: false} {
+		restarted := &Record{Live: true, Server: server}
+		base := newBase(restarted)
+		restarted.ExpectStreams(simulated.Streams())
+		if base.StreamsAtRest != want {
+			t.Errorf("at a server of kind %v, StreamsAtRest is %t", server, base.StreamsAtRest)
+		}
+	}
+}
