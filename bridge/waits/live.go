@@ -87,11 +87,9 @@ func (s *Set) serveOnce(w *wait, isReplyDue bool) (handled map[string]uint64, ha
 
 // followClock counts a wait's time in case its timer is wrong, and finds out whether its blind robots are only starting.
 func (s *Set) followClock(ctx context.Context, w *wait) {
-	began := time.Now()
-	lookedAt := began
 	for {
-		pause := s.countTime(ctx, w, &lookedAt)
-		s.markEnd(ctx, w, began)
+		pause := s.countTime(ctx, w)
+		s.markEnd(ctx, w)
 		wake.Signal(w.changed)
 		select {
 		case <-time.After(pause):
@@ -104,11 +102,11 @@ func (s *Set) followClock(ctx context.Context, w *wait) {
 }
 
 // markEnd has a wait whose time has passed end behind the matches that are still on their way.
-func (s *Set) markEnd(ctx context.Context, w *wait, began time.Time) {
+func (s *Set) markEnd(ctx context.Context, w *wait) {
 	w.mu.Lock()
 	clock := &w.cursor.Clock
-	hasBegun := clock.Elapsed > 0 || time.Since(began) >= clockInterval // so that a timeout of 0 tests the latest readings of every source
-	hasPassed := w.spec.Timeout != nil && (clock.isRung() || w.marks.has(true) || hasBegun && clock.hasReached(*w.spec.Timeout))
+	hasBegun := clock.Elapsed > 0 || time.Since(w.marks.began) >= clockInterval // so that a timeout of 0 tests the latest readings of every source
+	hasPassed := w.spec.Timeout != nil && (clock.isRung() || clock.HasPassed || hasBegun && clock.hasReached(*w.spec.Timeout))
 	isDue := hasPassed && !w.isSleep() && !w.hasEnded() && !w.hasMarker
 	w.mu.Unlock()
 	if !isDue {
@@ -143,32 +141,40 @@ func (s *Set) reviewAwaited(ctx context.Context, w *wait) {
 }
 
 // countTime adds the time since the last look, and returns the pause before the next.
-func (s *Set) countTime(ctx context.Context, w *wait, lookedAt *time.Time) (pause time.Duration) {
+func (s *Set) countTime(ctx context.Context, w *wait) (pause time.Duration) {
 	w.mu.Lock()
 	robot := w.cursor.Clock.Robot
 	isNeeded := w.spec.Timeout != nil && !w.hasEnded() || !w.cursor.Clock.HasLooked
+	due, countsRealTime := w.realDeadline()
 	w.mu.Unlock()
 	if !isNeeded {
 		return clockInterval
 	}
+	if countsRealTime { // a slow answer must not delay the marker
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithDeadline(ctx, due)
+		defer cancel()
+	}
 	var look subscribe.RobotClock
 	var err error
+	askedAt := time.Now()
 	if robot != "" {
 		look, err = s.look(ctx, robot) // a robot that cannot be asked has no time
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.isUnknown = w.spec.Names(robot) && err != nil && protocol.ProblemOf(err).Code == protocol.NotFound
+	if ctx.Err() == nil {
+		w.isUnknown = w.spec.Names(robot) && err != nil && protocol.ProblemOf(err).Code == protocol.NotFound
+	}
 	if look.HasRead {
 		w.noteRead(robot)
 	}
 	clock := &w.cursor.Clock
-	isAwaitingFirstTimer := robot == "" && time.Since(*lookedAt) < clockInterval
+	isAwaitingFirstTimer := robot == "" && time.Since(w.pace.countedUntil) < clockInterval
 	if w.spec.Timeout == nil && robot == "" || isAwaitingFirstTimer || robot != clock.Robot {
 		return clockInterval
 	}
-	clock.count(look, time.Since(*lookedAt))
-	*lookedAt = time.Now()
+	w.count(look, askedAt)
 	if w.spec.Timeout == nil {
 		return clockInterval
 	}
@@ -198,7 +204,7 @@ func (s *Set) reviewTime(w *wait) {
 		w.marks.activeAt = time.Now()
 	}
 	isOverdue := hasReached && clock.MayBeLate || clock.isRung() || w.marks.has(true)
-	awaitsMarkers := w.needsEveryMatch() && !isUrgent && !w.marks.isRefused && !w.marks.isSilent(time.Now())
+	awaitsMarkers := w.needsEveryMatch() && !isUrgent && !w.marks.isRefused && (!w.marks.isSilent(time.Now()) || w.awaitsFirstAnswer(time.Now()))
 	if isOverdue && isKeepingUp && !awaitsMarkers || clock.isRung() && !w.needsEveryMatch() {
 		w.timeOut()
 	}

@@ -14,6 +14,7 @@ const maxSilence = 3 * time.Second
 // marks knows which sources have delivered all their matches from before the timeout.
 type marks struct {
 	isMarked  map[string]bool // by source that has sent a notification
+	began     time.Time       // of the wait at this broker
 	activeAt  time.Time       // the start of the unmarked sources' silence
 	isRefused bool            // the broker has refused the marker
 	isAway    map[string]bool // the covered robots that have left, whose sources may never answer
@@ -44,11 +45,27 @@ func (m *marks) has(isMarked bool) bool {
 // isComplete reports whether every source is marked.
 func (m *marks) isComplete() bool { return m.has(true) && !m.has(false) }
 
+func (m *marks) silenceLimit() time.Duration {
+	if len(m.isAway) > 0 {
+		return clockInterval
+	}
+	return maxSilence
+}
+
 // isSilent reports whether every source is marked, or has been silent for too long.
 func (m *marks) isSilent(now time.Time) bool {
-	limit := maxSilence
-	if len(m.isAway) > 0 {
-		limit = clockInterval
+	return !m.has(false) || now.Sub(m.activeAt) >= m.silenceLimit()
+}
+
+// awaitsFirstAnswer reports whether one source is marked, while a short wait may not have reached another yet.
+func (w *wait) awaitsFirstAnswer(now time.Time) bool {
+	if w.hasOneRobot() || !w.marks.has(true) || now.Sub(w.marks.began) >= w.marks.silenceLimit() {
+		return false
 	}
-	return !m.has(false) || now.Sub(m.activeAt) >= limit
+	for source := range w.cursor.Num {
+		if _, hasAnswered := w.marks.isMarked[source]; !hasAnswered && source != protocol.Corrections {
+			return true
+		}
+	}
+	return slices.ContainsFunc(w.spec.Robots, func(name string) bool { return !protocol.IsPattern(name) && !w.cursor.HasRead[name] })
 }

@@ -32,7 +32,7 @@ func (o outbox) Notify(n protocol.Notify, _ time.Time) {
 			return
 		}
 		o.marks.noteNotification(n.Source, time.Now())
-		isMark := n.Source != protocol.Corrections && slices.ContainsFunc(n.Subscriptions, isPastTimeout)
+		isMark := n.Source != protocol.Corrections && slices.ContainsFunc(n.Subscriptions, o.isPastTimeout)
 		if !isMark {
 			match := matchOf(n)
 			o.inbox.add(item{source: n.Source, seq: n.Seq, match: match, arrived: time.Now(), isLapse: o.blindness.noteState(match)})
@@ -51,7 +51,9 @@ func (o outbox) Notify(n protocol.Notify, _ time.Time) {
 	})
 }
 
-func isPastTimeout(m protocol.Matched) bool { return m.ID == deadlineID || m.ID == markerID }
+func (o outbox) isPastTimeout(m protocol.Matched) bool {
+	return m.ID == markerID || m.ID == deadlineID && o.mayHavePassed(time.Now())
+}
 
 // noteMarker ends the wait once no source has earlier matches left. If one never answers, reviewTime ends it.
 func (o outbox) noteMarker(source string) {
@@ -59,7 +61,8 @@ func (o outbox) noteMarker(source string) {
 		return
 	}
 	o.marks.isMarked[source] = true
-	if o.marks.isComplete() {
+	o.cursor.Clock.HasPassed = true
+	if o.marks.isComplete() && !o.awaitsFirstAnswer(time.Now()) {
 		o.timeOut()
 	}
 	wake.Signal(o.hasTimer)

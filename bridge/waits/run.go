@@ -41,10 +41,11 @@ type World interface {
 
 // runState belongs to the run's goroutine, apart from finished, which Set.mu guards.
 type runState struct {
-	reviewedAt int64            // a step
-	readAt     int64            // a step
-	read       map[readKey]bool // in that step
-	finished   []*wait          // of reads; the run's goroutine cannot end a session
+	reviewedAt       int64            // a step
+	readAt           int64            // a step
+	read             map[readKey]bool // in that step
+	hasFinishedWatch bool             // the end of the run has finished one
+	finished         []*wait          // of reads; the run's goroutine cannot end a session
 }
 
 type readKey struct{ robot, expression string }
@@ -73,10 +74,13 @@ func (s *Set) poll(w *wait, world World) bool {
 	w.followWorld(world)
 	s.review(w, world.IsDriving)
 	w.logBlindness()
-	if world.IsOver() && (w.spec.Once || w.isSleep()) {
+	followsTheEnd := s.run.hasFinishedWatch && !w.wasPolled // or a loop around a watch would never end
+	w.wasPolled = true
+	if world.IsOver() && (w.spec.Once || w.isSleep() || followsTheEnd) {
 		w.failWith(ErrEnded)
 	} else if world.IsOver() && w.fault == nil {
 		w.isOver = true
+		s.run.hasFinishedWatch = true
 	}
 	isHeld := w.heldAt != nil && *w.heldAt == world.Steps() && !world.IsOver()
 	if isHeld || !w.hasNews() && w.warnings == nil {

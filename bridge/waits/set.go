@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"time"
 
 	"callboard/bridge/clientapi"
 	"callboard/subscribe/protocol"
@@ -129,6 +130,10 @@ func (s *Set) findOrOpen(m protocol.Wait) (*wait, error) {
 func (s *Set) attach(w *wait) error {
 	isLive := s.config.Run == nil
 	hello := w.hello(s.config.BrokerID, isLive)
+	if isLive {
+		w.marks.began = time.Now()
+		w.pace.countedUntil = w.marks.began
+	}
 	w.conn = s.config.Broker.Connect(&outbox{w, s.config.Reconnect}, s.config.Remote)
 	ctx, cancel := context.WithCancel(s.ctx)
 	w.stop = cancel

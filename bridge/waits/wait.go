@@ -16,7 +16,7 @@ import (
 // The subscriptions that end a live wait.
 const (
 	timerID    = "timer"    // becomes true at the timeout
-	deadlineID = "deadline" // likewise, but it begins at a new reading, so it is never early
+	deadlineID = "deadline" // likewise for each robot, but it begins at a new reading
 	markerID   = "marker"   // is made once the counted time has passed, so its first state follows the earlier matches
 )
 
@@ -42,13 +42,15 @@ type wait struct {
 	isUnknown  bool     // no broker knew the robot of its clock at the last look
 	hasMarker  bool
 	marks      marks
+	pace       pace
 	timed      []string // the other robots that have a timer
 	onFault    func()   // is called when the client gets the fault; nil: nothing is
+	wasPolled  bool     // in a run
 	heldAt     *int64   // in a run, the step at which it may not answer
 }
 
 func newWait(spec protocol.Wait, from cursor, number uint64) *wait {
-	w := &wait{spec: spec, cursor: from, number: number, marks: newMarks(from.Num), changed: make(chan struct{}, 1), hasTimer: make(chan struct{}, 1), stop: func() {}}
+	w := &wait{spec: spec, cursor: from, number: number, marks: newMarks(from.Num), pace: pace{rate: 1}, changed: make(chan struct{}, 1), hasTimer: make(chan struct{}, 1), stop: func() {}}
 	w.inbox.keepsLatest = spec.Keep == protocol.KeepLatest && (spec.Trigger == "" || spec.Trigger == protocol.TriggerEvery)
 	if w.cursor.Clock.Robot == "" {
 		w.cursor.Clock.Robot = w.firstNamed()

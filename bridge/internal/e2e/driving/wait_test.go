@@ -572,6 +572,26 @@ func TestWaitEndsAfterTheMatchesOfEachSource(t *testing.T) {
 		time.AfterFunc(11500*time.Millisecond, func() { s.Must(s.program.Move(s.Context(), s.edge.WebSocketURL())) })
 		wantScans(s, robots)
 	})
+	for _, timeout := range []time.Duration{time.Millisecond, time.Second} {
+		atTwoSources(t, fmt.Sprint("a round trip that is longer than ", timeout), func(s *site, robots []string) {
+			s.robot.PressBumpers(true)
+			s.source.Cable.SetPath(s.edge.Cable, memnet.Path{Delay: 700 * time.Millisecond})
+			s.Must(s.program.waitUntil(callboard.Wait{Condition: "bumper.any", Robots: robots, Timeout: timeout}))
+			s.Must(s.program.waitUntil(callboard.Wait{Condition: "bumper.any", Timeout: timeout}))
+		})
+	}
+	atTwoSources(t, "another robot catches up on a backlog", func(s *site, robots []string) {
+		if robots[0] == "r0" {
+			return // it is the clock
+		}
+		s.player.Cable.Stall()
+		time.Sleep(2 * time.Second)
+		time.AfterFunc(200*time.Millisecond, s.player.Cable.Resume)
+		began := time.Now()
+		_, err := s.program.watch(callboard.Wait{Condition: "bumper.any", Robots: robots, Timeout: 4 * time.Second, AllowBlind: true})
+		s.Must(err)
+		wantNear(s.Rig, "the watch", time.Since(began).Seconds(), 4.2, 0.3)
+	})
 	atTwoSources(t, "a source that has crashed", func(s *site, robots []string) {
 		time.AfterFunc(2*time.Second, s.source.Cable.Crash)
 		began := time.Now()
@@ -608,10 +628,15 @@ func TestWaitAcceptsNoMatchFromAfterItsTimeout(t *testing.T) {
 		report(false)
 		time.Sleep(time.Minute)
 		s.source.Cable.SetPath(s.edge.Cable, memnet.Path{Delay: 700 * time.Millisecond})
-		for _, at := range []time.Duration{2000, 9500, 11200} { // the wait reaches the door's broker after 0.7 s
+		for _, at := range []time.Duration{2000, 10500, 10900} { // the wait reaches the door's broker after 0.7 s
 			defer time.AfterFunc(at*time.Millisecond, func() { report(true) }).Stop()
 		}
-		all, err := s.program.watch(callboard.Wait{Condition: "robot == 'door'", Robots: []string{"r1", "door"}, Timeout: 10 * time.Second})
+		if robots[0] == "r0" {
+			robots = []string{"door"}
+		} else {
+			robots = []string{"r1", "door"}
+		}
+		all, err := s.program.watch(callboard.Wait{Condition: "robot == 'door'", Robots: robots, Timeout: 10 * time.Second})
 		s.Must(err)
 		wantNear(s.Rig, "the count of matches", float64(len(all)), 2, 0)
 	})

@@ -65,6 +65,14 @@ var scripts = map[string]func(s script){
 		printCode(s.Sleep(s.ctx, "r0", time.Second))
 		printCode(s.Sleep(s.ctx, "r0", time.Second))
 	},
+	"watches": func(s script) {
+		for range 100 {
+			for _, err := range s.Watch(s.ctx, callboard.Wait{Condition: "position.x > 9", Robot: "r0", Timeout: 2 * time.Second}) {
+				printCode(err)
+				return
+			}
+		}
+	},
 	"tasks": func(s script) {
 		var tasks sync.WaitGroup
 		for robot, steps := range map[string]int{"r0": 6, "r1": 10} {
@@ -179,6 +187,7 @@ func TestCallsAdvanceTheWorld(t *testing.T) {
 		"blind":       "blind blind -> 0 0",
 		"interrupted": "<nil> interrupted <nil> -> 0.15 0",
 		"repeat":      "0.2 -> 0 0",
+		"watches":     "ended -> 0 0",
 		"nested":      "10 -> 0 0",
 		"end":         "50 ended ended <nil> -> 0 0",
 	} {
