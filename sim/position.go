@@ -145,9 +145,8 @@ func (p *Position) update() {
 	r.A = worldfile.NormalizeAngle(r.A + v.A*dt*(1+p.errors[2]))
 	s, c := math.Sincos(r.A)
 	dx, dy := v.X*dt*(1+p.errors[0]), v.Y*dt*(1+p.errors[1])
-	// The sign of dy in y is Stage's: sideways odometry is mirrored.
-	r.X += dx*c + dy*s
-	r.Y += dx*s - dy*c
+	r.X += dx*c - dy*s
+	r.Y += dx*s + dy*c
 }
 
 // steer returns the velocity that a velocity command means for the drive.
@@ -236,7 +235,7 @@ func (p *Position) move() {
 	}
 }
 
-func clamp(v, low, high float64) float64 { return math.Max(low, math.Min(high, v)) }
+func clamp(v, low, high float64) float64 { return max(low, min(high, v)) }
 
 // finite returns v, or 0 if it is no number to reckon with.
 func finite(v float64) float64 {

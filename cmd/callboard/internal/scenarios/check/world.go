@@ -50,7 +50,7 @@ func (k *Checker) warnOfMirroredOdometry(models []*worldfile.Model) {
 	if len(omni) > 1 {
 		names += " and " + phrase.Plural(len(omni)-1, "more robot")
 	}
-	const advice = `: with drive "omni" and localization "odom", odometry reports 1 m to the left as 1 m to the right, as in Stage; use localization "gps"`
+	const advice = `: with drive "omni" and localization "odom", Stage 4.3 reports 1 m to the left as 1 m to the right, unlike its master branch and callboard sim; for 4.3, use localization "gps"`
 	k.report(problem.Problem{Place: omni[0].Pos, Warning: true, Message: names + advice})
 }
 
