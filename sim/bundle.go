@@ -1,6 +1,9 @@
 package sim
 
-import "math"
+import (
+	"math"
+	"unsafe"
+)
 
 // lanes is how many rays a bundle has.
 const lanes = 8
@@ -47,14 +50,32 @@ type field struct {
 	// ranger_return of what was hit, 0 for nothing.
 	sin, cos, ranges, returned *float64
 
-	x, y    float64  // where rays start, cells
-	reach   float64  // cells
-	length  float64  // m
-	perCell float64  // m
-	width   int32    // of the window
-	origin  int32    // the place of region 0, 0 in it
-	last    int32    // place
-	free    [4]int32 // as in caster; 0: none
+	starts *starts // of the first bundle
+	stride int64   // bytes from the starts of one bundle to those of the next; 0: they are the same
+
+	perCell float64 // m
+	width   int32   // of the window
+	origin  int32   // the place of region 0, 0 in it
+	last    int32   // place
+}
+
+// starts is where the rays of a bundle start and how long they are: the variables of caster by lane.
+type starts struct {
+	x, y, reach, length [lanes]float64
+	free                [4][lanes]int32
+}
+
+const startsSize = int64(unsafe.Sizeof(starts{}))
+
+// set gives a lane the caster's current start.
+func (s *starts) set(lane int, c *caster) {
+	s.x[lane] = c.x
+	s.y[lane] = c.y
+	s.reach[lane] = c.reach
+	s.length[lane] = c.length
+	for i := range s.free {
+		s.free[i][lane] = c.free[i]
+	}
 }
 
 // bundled reports whether a scan of n rays is worth casting in bundles.
@@ -64,29 +85,47 @@ func bundled(n int) bool { return vectors && n >= lanes/2 }
 // time. It reports whether it could. The slices have room for a bundle more, and
 // prepare has been called for the scan.
 func (c *caster) together(own *root, ranges, returned []float64) bool {
-	if !bundled(len(ranges)) || c.reach > maxBundleReach {
+	view := c.view(own, len(ranges))
+	if view == nil {
 		return false
+	}
+	for lane := range lanes {
+		c.starts[0].set(lane, c)
+	}
+	c.castAll(view, 0, ranges, returned)
+	return true
+}
+
+// view lays the window and makes room for so many rays that are begun. It returns their
+// sight, or nil if they cannot be cast in bundles.
+func (c *caster) view(own *root, rays int) *sight {
+	if !bundled(rays) || c.reach > maxBundleReach {
+		return nil
 	}
 	i := c.grid.sightAt(c.z)
 	if i < 0 || !c.lay(i) || !c.disown(c.grid.sights[i], own) {
-		return false
+		return nil
 	}
+	if n := (rays + lanes - 1) / lanes; len(c.bundles) < n {
+		c.bundles = make([]bundle, n)
+		c.starts = make([]starts, n)
+		c.lists = make([]int32, 3*n)
+	}
+	return c.grid.sights[i]
+}
+
+// castAll casts rays in bundles through the window of a view. stride is as in field.
+func (c *caster) castAll(view *sight, stride int64, ranges, returned []float64) {
 	n := (len(ranges) + lanes - 1) / lanes
-	if len(c.bundles) < n {
-		c.bundles, c.lists = make([]bundle, n), make([]int32, 3*n)
-	}
 	for j := range n {
 		c.lists[j] = int32(j)
 	}
 	w := &c.window
 	f := field{
-		bundles: &c.bundles[0], slots: &w.slots[0], marks: &c.grid.sights[i].sheets[layerIndex(c.layer)].marks[0],
+		bundles: &c.bundles[0], slots: &w.slots[0], marks: &view.sheets[layerIndex(c.layer)].marks[0],
 		sin: &c.sin[:n*lanes][0], cos: &c.cos[:n*lanes][0], ranges: &ranges[:n*lanes][0], returned: &returned[:n*lanes][0],
-		x: c.x, y: c.y, reach: c.reach, length: c.length, perCell: c.perCell,
+		starts: &c.starts[0], stride: stride, perCell: c.perCell,
 		width: w.width, origin: -w.y*w.width - w.x, last: w.width*w.height - 1,
-	}
-	if c.isFree {
-		f.free = c.free
 	}
 	for _, j := range castBundles(&f, c.lists[:n], c.lists[n:2*n], c.lists[2*n:3*n]) {
 		some := returned[j*lanes:][:lanes]
@@ -96,7 +135,6 @@ func (c *caster) together(own *root, ranges, returned []float64) bool {
 			}
 		}
 	}
-	return true
 }
 
 // ret returns the ranger_return of what a lane's ray hit in a region in which it

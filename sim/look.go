@@ -1,5 +1,7 @@
 package sim
 
+import "math/bits"
+
 // united is the part of a tile that is made of several.
 const united = -1
 
@@ -58,12 +60,13 @@ func (c *caster) spare() *tile {
 
 // add marks what o does.
 func (t *marks) add(o *marks) {
-	for i := range t.lines[0] {
-		t.lines[0][i] |= o.lines[0][i]
-		t.lines[1][i] |= o.lines[1][i]
+	for axis, used := range o.used {
+		t.used[axis] |= used
+		for ; used != 0; used &= used - 1 {
+			i := bits.TrailingZeros32(used) & regionMask
+			t.lines[axis][i] |= o.lines[axis][i]
+		}
 	}
-	t.used[0] |= o.used[0]
-	t.used[1] |= o.used[1]
 }
 
 // earliest returns which of the tiles that rays may hit was drawn first in a

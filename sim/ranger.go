@@ -12,7 +12,8 @@ type Ranger struct {
 	model    *Model
 	sensors  []worldfile.Sensor
 	fans     []*fan
-	aimed    []aimed
+	groups   []group
+	aimed    []aimed     // by sensor; unused in a ring
 	ranges   [][]float64 // by sensor, m
 	returned [][]float64 // by sensor: the ranger_return of what was hit, 0 for nothing
 	taken    bool
@@ -22,20 +23,53 @@ type Ranger struct {
 func newRanger(m *Model) *Ranger {
 	r := &Ranger{model: m, sensors: m.spec.Ranger.Sensors, random: m.random()}
 	for i := range r.sensors {
-		s := &r.sensors[i]
-		r.fans = append(r.fans, m.world.fanOf(s.Samples, s.FOV))
-		n := s.Samples + lanes
-		r.aimed = append(r.aimed, aimed{first: math.NaN(), sin: make([]float64, n), cos: make([]float64, n)})
-		r.ranges = append(r.ranges, make([]float64, s.Samples, n))
-		r.returned = append(r.returned, make([]float64, s.Samples, n))
+		r.fans = append(r.fans, m.world.fanOf(r.sensors[i].Samples, r.sensors[i].FOV))
+	}
+	for len(r.ranges) < len(r.sensors) {
+		first := len(r.ranges)
+		if n := ringSize(r.sensors[first:]); n >= minRing {
+			r.addRing(first, n)
+		} else {
+			r.addScanner(first)
+		}
 	}
 	return r
+}
+
+// group is sensors whose rays are cast together: a ring, or one sensor with all its samples.
+type group struct {
+	first int   // sensor
+	ring  *ring // nil: only that sensor
+}
+
+// addScanner makes sensor i a group by itself.
+func (r *Ranger) addScanner(i int) {
+	n := r.sensors[i].Samples
+	r.groups = append(r.groups, group{first: i})
+	r.aimed = append(r.aimed, newAimed(n))
+	r.ranges = append(r.ranges, make([]float64, n, n+lanes))
+	r.returned = append(r.returned, make([]float64, n, n+lanes))
+}
+
+// addRing makes a ring of n sensors.
+func (r *Ranger) addRing(first, n int) {
+	g := newRing(r.sensors[first:first+n], r.fans[first])
+	r.groups = append(r.groups, group{first: first, ring: g})
+	for i := range n {
+		r.aimed = append(r.aimed, aimed{})
+		r.ranges = append(r.ranges, g.ranges[i:i+1:i+1])
+		r.returned = append(r.returned, g.returned[i:i+1:i+1])
+	}
 }
 
 // aimed is the directions of a sensor's last scan.
 type aimed struct {
 	first    float64   // rad; NaN: there are none to use again
 	sin, cos []float64 // with room for a bundle more
+}
+
+func newAimed(rays int) aimed {
+	return aimed{first: math.NaN(), sin: make([]float64, rays+lanes), cos: make([]float64, rays+lanes)}
 }
 
 // Sensors are the ranger's sensors: one with many samples is a scanner, many
@@ -68,9 +102,17 @@ func (r *Ranger) Place(sensor int) Pose {
 // prepare does the part of update that writes to the grid, and returns the number of rays.
 func (r *Ranger) prepare() (rays int) {
 	c := &r.model.world.caster
-	for i, ranges := range r.ranges {
-		if rays += len(ranges); bundled(len(ranges)) {
-			r.begin(c, i)
+	for _, g := range r.groups {
+		var n int
+		if g.ring != nil {
+			n = len(g.ring.mounts)
+			g.ring.begin(c, r.model)
+		} else {
+			n = len(r.ranges[g.first])
+			r.begin(c, g.first)
+		}
+		rays += n
+		if bundled(n) {
 			c.prepare()
 		}
 	}
@@ -82,7 +124,7 @@ func (r *Ranger) begin(c *caster, i int) Pose {
 	s := &r.sensors[i]
 	first := s.Pose
 	first.A += r.fans[i].bearings[0]
-	first.Z += s.Size.Z / 2
+	first.Z = rayHeight(s)
 	at := r.model.global.Add(r.model.spec.Origin).Add(first)
 	c.begin(at, s.MaxRange, r.model.root.index, nil)
 	return at
@@ -91,14 +133,22 @@ func (r *Ranger) begin(c *caster, i int) Pose {
 // update takes a reading of all sensors, after prepare.
 func (r *Ranger) update(c *caster) {
 	r.taken = true
-	for i := range r.sensors {
-		r.measure(c, i)
+	for _, g := range r.groups {
+		if g.ring == nil {
+			r.measure(c, g.first)
+			continue
+		}
+		g.ring.measure(c, r.model)
+		if !g.ring.isRaw {
+			for i := range g.ring.mounts {
+				r.distort(g.first + i)
+			}
+		}
 	}
 }
 
 // measure takes a sensor's reading.
 func (r *Ranger) measure(c *caster, i int) {
-	s := &r.sensors[i]
 	ranges, returned := r.ranges[i], r.returned[i]
 	if len(ranges) == 0 {
 		return
@@ -107,6 +157,13 @@ func (r *Ranger) measure(c *caster, i int) {
 	if !c.together(r.model.root, ranges, returned) {
 		c.singly(ranges, returned)
 	}
+	r.distort(i)
+}
+
+// distort applies a sensor's noise and least range to its reading.
+func (r *Ranger) distort(i int) {
+	s := &r.sensors[i]
+	ranges := r.ranges[i]
 	if s.NoiseConst != 0 || s.NoiseProp != 0 {
 		r.disturb(s, ranges)
 	}
@@ -137,13 +194,16 @@ func (r *Ranger) aim(c *caster, i, n int) {
 		raySin, rayCos := f.turn(j, sin, cos, float64(exact)-at.A)
 		if s.NoiseAngular != 0 {
 			raySin, rayCos = aim(float64(float32(direction + f.step*s.NoiseAngular*r.uniform()*0.5)))
-		} else if math.Abs(raySin*rayCos) < 1e-5 {
-			raySin, rayCos = aim(float64(exact)) // along an axis the last bit makes a cell
+		} else if isAlongAxis(raySin, rayCos) {
+			raySin, rayCos = aim(float64(exact))
 		}
 		to.sin[j], to.cos[j] = raySin, rayCos
 		direction = float64(exact) + f.step
 	}
 }
+
+// isAlongAxis reports whether a direction is so near an axis that its last bit makes a cell.
+func isAlongAxis(sin, cos float64) bool { return math.Abs(sin*cos) < 1e-5 }
 
 // disturb adds noise to what was hit: const is a variance, and nothing is
 // clipped, as in Stage.

@@ -10,6 +10,7 @@ type caster struct {
 	layer  uint8 // that rays see
 
 	x, y, z float64  // where rays start: cells, cells, m
+	spread  int32    // cells by which the start may be shifted within the window
 	frames  [8]frame // by octant: 1 for down x, 2 for down y, 4 for y first
 
 	length  float64          // of rays, m
@@ -26,8 +27,10 @@ type caster struct {
 
 	sin, cos []float64 // of the directions of a scan, and room for a bundle more
 	isFree   bool      // the rays of the scan start in regions in which they hit nothing
-	free     [4]int32  // cells to what is beyond those: up x, down x, up y, down y
+	free     [4]int32  // cells to what is beyond those: up x, down x, up y, down y; else 0
+	opened   opened
 	window   window
+	starts   []starts // by bundle
 	bundles  []bundle
 	lists    []int32             // of bundles
 	looked   [side * side]looked // by the place of a region in its superregion
@@ -42,13 +45,22 @@ const maxReach = 1 << 23
 
 // begin sets where rays start, how long they are, and what they do not see.
 func (c *caster) begin(at Pose, length float64, own int32, pick func(*tile) bool) {
-	scale := c.grid.perMetre
-	c.x, c.y, c.z = clamp(at.X*scale, -maxCell, maxCell), clamp(at.Y*scale, -maxCell, maxCell), at.Z
-	c.turn()
-	c.length, c.reach, c.perCell = length, math.Min(length*scale, maxReach), 1/scale
+	c.shift(at.X, at.Y, length)
+	c.z = at.Z
+	c.spread = 0
+	c.perCell = 1 / c.grid.perMetre
 	c.own, c.pick = own, pick
 	c.begun++
 	c.used = 0
+}
+
+// shift changes where on the floor rays start and how long they are, m. They see the same.
+func (c *caster) shift(x, y, length float64) {
+	scale := c.grid.perMetre
+	c.x = clamp(x*scale, -maxCell, maxCell)
+	c.y = clamp(y*scale, -maxCell, maxCell)
+	c.length = length
+	c.reach = min(length*scale, maxReach)
 }
 
 // aim returns the sine and cosine of a ray's direction. Straight ahead is a
@@ -144,8 +156,9 @@ func (c *caster) cast(sin, cos float64) (float64, *tile) {
 	return c.result(&rays[0])
 }
 
-// rays returns rays to set, which are good until it is called again.
+// rays returns rays to set from the current start, which are good until it is called again.
 func (c *caster) rays(n int) []ray {
+	c.turn()
 	if len(c.fan) < n {
 		c.fan, c.going = make([]ray, n), make([]int32, n)
 	}

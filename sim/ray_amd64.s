@@ -2,16 +2,21 @@
 #include "textflag.h"
 #include "bundle_amd64.h"
 
+// STARTS points AX to the starts of the current bundle.
+#define STARTS \
+	MOVQ  field_stride(F), AX; \
+	IMULQ NUMBER, AX; \
+	ADDQ  field_starts(F), AX
+
 // EXTENT reads eight sines or cosines, and gives the cells along that axis and its mirror.
 #define EXTENT(from, xCells, cells, mirror) \
-	VBROADCASTSD field_reach(F), Y15; \
 	VMOVUPD      (from), Y13; \
 	VMOVUPD      32(from), Y14; \
 	VSHUFPS      $0xDD, Y14, Y13, mirror; \
 	VPERMQ       $0xD8, mirror, mirror; \
 	VPSRAD       $31, mirror, mirror; \
-	VMULPD       Y15, Y13, Y13; \
-	VMULPD       Y15, Y14, Y14; \
+	VMULPD       starts_reach(AX), Y13, Y13; \
+	VMULPD       starts_reach+32(AX), Y14, Y14; \
 	VCVTTPD2DQY  Y13, xCells; \
 	VCVTTPD2DQY  Y14, X14; \
 	VINSERTI128  $1, X14, cells, cells; \
@@ -39,8 +44,8 @@
 	VMULPD       Y6, Y6, Y6; \
 	VMULPD       Y4, Y6, Y6; \
 	VMOVUPD      Y6, bundle_run+d(B); \
-	VBROADCASTSD field_x(F), Y4; \
-	VBROADCASTSD field_y(F), Y5; \
+	VMOVUPD      starts_x+d(AX), Y4; \
+	VMOVUPD      starts_y+d(AX), Y5; \
 	VANDPD       SIGN64, Y1, Y1; \
 	VANDPD       SIGN64, Y0, Y0; \
 	VXORPD       Y1, Y4, Y4; \
@@ -59,6 +64,7 @@ TEXT ·setBundles(SB), NOSPLIT, $0-64
 	MOVQ   R12, R13
 	ADDQ   field_sin(F), R12
 	ADDQ   field_cos(F), R13
+	STARTS
 	EXTENT(R13, X0, Y0, Y2)              // ax, mirrorX
 	EXTENT(R12, X1, Y1, Y3)              // ay, mirrorY
 	VPCMPGTD  Y0, Y1, Y4
@@ -110,10 +116,10 @@ TEXT ·setBundles(SB), NOSPLIT, $0-64
 	VMOVDQU      Y7, bundle_origin(B)
 
 	// caster.leave
-	VPBROADCASTD field_free+0(F), Y5
-	VPBROADCASTD field_free+4(F), Y6
-	VPBROADCASTD field_free+8(F), Y7
-	VPBROADCASTD field_free+12(F), Y8
+	VMOVDQU      starts_free+0(AX), Y5
+	VMOVDQU      starts_free+32(AX), Y6
+	VMOVDQU      starts_free+64(AX), Y7
+	VMOVDQU      starts_free+96(AX), Y8
 	VBLENDVPS    Y2, Y6, Y5, Y5
 	VBLENDVPS    Y3, Y8, Y7, Y7
 	VBLENDVPS    Y4, Y7, Y5, Y0
@@ -231,6 +237,7 @@ TEXT ·crossBorder(SB), NOSPLIT, $0-64
 	VMULPD    bundle_per+d(B), Y0, Y0; \
 	VMULPD    Y9, Y0, Y0; \
 	VPMOVSXDQ xHit, Y1; \
+	VMOVUPD   starts_length+d(AX), Y8; \
 	VBLENDVPD Y1, Y0, Y8, Y0; \
 	VMOVUPD   Y0, d(R12)
 
@@ -241,7 +248,6 @@ TEXT ·storeResults(SB), NOSPLIT, $0-64
 	MOVQ         R12, R13
 	ADDQ         field_ranges(F), R12
 	ADDQ         field_returned(F), R13
-	VBROADCASTSD field_length(F), Y8
 	VBROADCASTSD field_perCell(F), Y9
 	VMOVDQU      bundle_at(B), Y0
 	VMOVDQU      bundle_left(B), Y4
@@ -256,6 +262,7 @@ TEXT ·storeResults(SB), NOSPLIT, $0-64
 	VMOVDQU      Y2, bundle_index(B)
 	GATHER(seen_ret, R11, bundle_index, Y5, Y1)
 	VCMPPS       $3, Y5, Y5, Y15         // NaN
+	STARTS
 	RESULT(0, 0, X4, X5)
 	VEXTRACTI128 $1, Y4, X4
 	VEXTRACTI128 $1, Y5, X5

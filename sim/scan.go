@@ -26,31 +26,52 @@ func (c *caster) leave(r *ray) {
 	r.move(m, n, f.mirrorU, f.mirrorV)
 }
 
+// opened is the regions that open has found around a region.
+type opened struct {
+	begun uint64 // the caster's count of beginnings
+	x, y  int32
+	area
+}
+
 // open finds the regions around where rays start that have something drawn in them,
 // but nothing to hit: those of the own tree. All of a scan's rays leave them at
 // once.
 func (c *caster) open() {
-	x, y := int32(c.x)>>regionBits, int32(c.y)>>regionBits
-	if c.isFree = c.blank(x, y, x, y); !c.isFree {
-		return
+	x, y := int32(c.x), int32(c.y)
+	o := &c.opened
+	if o.begun != c.begun || o.x != x>>regionBits || o.y != y>>regionBits {
+		*o = opened{begun: c.begun, x: x >> regionBits, y: y >> regionBits}
+		o.area, c.isFree = c.blankAround(o.x, o.y)
 	}
-	fromX, fromY, toX, toY := x, y, x, y
+	c.free = [4]int32{}
+	if c.isFree {
+		c.free = [4]int32{
+			(o.toX+1)<<regionBits - x, x + 1 - o.fromX<<regionBits,
+			(o.toY+1)<<regionBits - y, y + 1 - o.fromY<<regionBits,
+		}
+	}
+}
+
+// blankAround returns a blank rectangle of a region and its neighbours; false if the
+// region is not blank.
+func (c *caster) blankAround(x, y int32) (area, bool) {
+	a := area{x, y, x, y}
+	if !c.blank(x, y, x, y) {
+		return a, false
+	}
 	if c.blank(x-1, y, x-1, y) {
-		fromX--
+		a.fromX--
 	}
 	if c.blank(x+1, y, x+1, y) {
-		toX++
+		a.toX++
 	}
-	if c.blank(fromX, y-1, toX, y-1) {
-		fromY--
+	if c.blank(a.fromX, y-1, a.toX, y-1) {
+		a.fromY--
 	}
-	if c.blank(fromX, y+1, toX, y+1) {
-		toY++
+	if c.blank(a.fromX, y+1, a.toX, y+1) {
+		a.toY++
 	}
-	c.free = [4]int32{
-		(toX+1)<<regionBits - int32(c.x), int32(c.x) + 1 - fromX<<regionBits,
-		(toY+1)<<regionBits - int32(c.y), int32(c.y) + 1 - fromY<<regionBits,
-	}
+	return a, true
 }
 
 // blank reports whether in each region of a rectangle something is drawn, but

@@ -34,10 +34,12 @@ func (c *caster) area() (area, bool) {
 	g := c.grid
 	// A ray gets a few cells farther than it reaches: its line is cut to whole
 	// cells, and its steps are beside it.
-	x, y, n := int32(c.x)>>regionBits, int32(c.y)>>regionBits, int32(c.reach+8)>>regionBits+1
-	a := area{min(x, g.minX), min(y, g.minY), max(x, g.maxX), max(y, g.maxY)}
+	n := int32(c.reach+8)>>regionBits + 1
+	x, y := int32(c.x), int32(c.y)
+	s := area{(x - c.spread) >> regionBits, (y - c.spread) >> regionBits, (x + c.spread) >> regionBits, (y + c.spread) >> regionBits} // of the starts
+	a := area{min(s.fromX, g.minX), min(s.fromY, g.minY), max(s.toX, g.maxX), max(s.toY, g.maxY)}
 	if a.size() > min(2*side, 4*n) {
-		a = area{max(x-n, a.fromX), max(y-n, a.fromY), min(x+n, a.toX), min(y+n, a.toY)}
+		a = area{max(s.fromX-n, a.fromX), max(s.fromY-n, a.fromY), min(s.toX+n, a.toX), min(s.toY+n, a.toY)}
 	} // else many scans of a step share a window of all there is
 	return a, a.size() <= maxWindow && g.number > 0
 }
