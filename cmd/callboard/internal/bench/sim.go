@@ -21,8 +21,14 @@ func simulation() Workload {
 	return Workload{
 		Name:    "sim",
 		Summary: "simulator speed, compared with Stage",
-		About: `Simulates a walled grid of robots with one scanner each, as fast as possible. The robots
-behave like Stage's wander controller. Each robot count runs in a separate process.
+		About: `Simulates a walled grid of robots as fast as possible. Each robot count runs in a separate
+process. --sensor selects the kind of robot:
+
+  scanner             one scanner of 8 m; behaves like Stage's wander controller
+  ring                a swarm robot with twelve sensors of one ray and 2 m each; behaves
+                      like Stage's expand_swarm controller
+
+The results are:
 
   simulated time      simulated seconds per second of wall time and of CPU time.
                       On a busy machine, use the CPU figure
@@ -40,12 +46,14 @@ median is reported. Stage needs hours for 10,000 robots, so it skips that case u
 		Examples: []string{
 			"callboard bench sim",
 			"callboard bench sim --robots 100 --samples 16 --json",
+			"callboard bench sim --robots 1000 --sensor ring",
 			"callboard bench sim --stage /opt/stage/bin/stage",
 		},
 		Parameters: []Parameter{
 			{"robots", "number `N` of robots; 0: 1, 10, 100, 1,000 and 10,000", 0},
-			{"samples", "number `N` of samples of each scan, over 180 degrees", 180},
-			{"spacing", "distance between robots, in `METRES`", 2.0},
+			{"sensor", "`KIND` of sensor on each robot: scanner or ring", "scanner"},
+			{"samples", "number `N` of samples of each scanner, over 180 degrees", defaultSamples},
+			{"spacing", "distance between robots, in `METRES`; 0: 2 with scanners, 0.5 with rings", 0.0},
 			{"resolution", "grid resolution for ranges and collisions, in `METRES`", 0.02},
 			{"interval", "length of a step, in `SECONDS`", 100 * time.Millisecond},
 			{"time", "CPU time to measure each robot count, in `SECONDS`", 5 * time.Second},
@@ -63,6 +71,9 @@ func runSimulation(ctx context.Context, v Values, report func(Result)) error {
 		robots: v.Int("robots"), samples: v.Int("samples"), spacing: v.Float("spacing"),
 		resolution: v.Float("resolution"), interval: v.Duration("interval"),
 		threads: cmp.Or(cores.Count(v.Int("threads")), cores.All()),
+	}
+	if err := c.equip(v.Text("sensor")); err != nil {
+		return err
 	}
 	if c.threads > maxThreads {
 		return fmt.Errorf("--threads is %d, expected at most %d", c.threads, maxThreads)
@@ -95,7 +106,10 @@ func runSimulation(ctx context.Context, v Values, report func(Result)) error {
 	return nil
 }
 
-const maxThreads = 4096
+const (
+	maxThreads     = 4096
+	defaultSamples = 180
+)
 
 // maxBesideStage is how many robots real Stage is not slower with than anyone
 // would wait for.
@@ -104,9 +118,27 @@ const maxBesideStage = 1000
 // crowd is how many robots there are, and what they see with.
 type crowd struct {
 	robots, samples     int
+	hasRings            bool    // instead of scanners
 	spacing, resolution float64 // m
 	interval            time.Duration
 	threads             cores.Count
+}
+
+// equip gives the robots a kind of sensor, and its spacing unless they have one.
+func (c *crowd) equip(sensor string) error {
+	switch sensor {
+	case "scanner":
+		c.spacing = cmp.Or(c.spacing, 2)
+	case "ring":
+		if c.samples != defaultSamples {
+			return fmt.Errorf("--samples applies only to --sensor scanner; a ring has %d rays", ringSensors)
+		}
+		c.hasRings = true
+		c.spacing = cmp.Or(c.spacing, 0.5)
+	default:
+		return fmt.Errorf("--sensor is %q, expected scanner or ring", sensor)
+	}
+	return nil
 }
 
 func (c crowd) String() string {
@@ -114,7 +146,11 @@ func (c crowd) String() string {
 	if c.robots == 1 {
 		plural = ""
 	}
-	return fmt.Sprintf("%d robot%s, %d samples, %g m apart", c.robots, plural, c.samples, c.spacing)
+	sensor := fmt.Sprintf("%d samples", c.samples)
+	if c.hasRings {
+		sensor = fmt.Sprintf("rings of %d rays", ringSensors)
+	}
+	return fmt.Sprintf("%d robot%s, %s, %g m apart", c.robots, plural, sensor, c.spacing)
 }
 
 // Metrics of bench sim.
@@ -134,15 +170,15 @@ func (c crowd) simulate(ctx context.Context, seed uint64, length time.Duration, 
 		return err
 	}
 	world.SetWorkers(c.threads)
-	robots := newWanderers(world, seed)
+	drive := c.controller(world, seed)
 	step := func() {
-		robots.drive()
+		drive()
 		world.Step()
 	}
 	for range 20 { // the first steps make room
 		step()
 	}
-	near := reached(world)
+	near := c.reached(world)
 	var r rates
 	steps, often, wall, processor := 0, 1+1000/c.robots, time.Now(), processorTime()
 	for steps == 0 || r.spent() < length {
@@ -158,20 +194,33 @@ func (c crowd) simulate(ctx context.Context, seed uint64, length time.Duration, 
 	r.simulated, r.memory = time.Duration(steps)*c.interval, peakMemoryOf(nil)
 	r.report(c.String(), c.robots, steps, report)
 	report(Result{Case: c.String(), Metric: threads, Value: float64(c.threads), Unit: "threads"})
-	report(Result{Case: c.String(), Metric: inReach, Value: (near + reached(world)) / 2, Unit: "robots"})
+	report(Result{Case: c.String(), Metric: inReach, Value: (near + c.reached(world)) / 2, Unit: "robots"})
 	return nil
+}
+
+// controller subscribes to the robots, and returns the function that commands them before a step.
+func (c crowd) controller(w *sim.World, seed uint64) func() {
+	if c.hasRings {
+		return newSwarm(w).drive
+	}
+	return newWanderers(w, seed).drive
 }
 
 // reached is how many other robots lie in the range and field of a robot's
 // scan now, on the average.
-func reached(w *sim.World) float64 {
+func (c crowd) reached(w *sim.World) float64 {
+	reach := scanRange
+	if c.hasRings {
+		reach = ringRange
+	}
 	robots, total := w.Robots(), 0
 	for _, m := range robots {
 		at := m.Global()
 		sin, cos := math.Sincos(at.A)
 		for _, o := range robots {
 			dx, dy := o.Global().X-at.X, o.Global().Y-at.Y
-			if o != m && dx*dx+dy*dy < scanRange*scanRange && dx*cos+dy*sin > 0 {
+			isInField := c.hasRings || dx*cos+dy*sin > 0
+			if o != m && dx*dx+dy*dy < reach*reach && isInField {
 				total++
 			}
 		}
@@ -224,6 +273,7 @@ func (c crowd) process(ctx context.Context, v Values, length time.Duration, repo
 		"bench", "sim", "--json", "--stage", "none", "--robots", strconv.Itoa(c.robots), "--samples", strconv.Itoa(c.samples),
 		"--spacing", fmt.Sprint(c.spacing), "--resolution", fmt.Sprint(c.resolution), "--interval", c.interval.String(),
 		"--time", length.String(), "--seed", strconv.Itoa(v.Int("seed")), "--threads", fmt.Sprint(c.threads),
+		"--sensor", v.Text("sensor"),
 	}
 	run := exec.CommandContext(ctx, program, args...)
 	run.Args[0] = os.Args[0]

@@ -20,14 +20,7 @@ func (c crowd) world(quit time.Duration) string {
 	if quit > 0 {
 		fmt.Fprintf(&b, "quit_time %g\n", quit.Seconds())
 	}
-	fmt.Fprintf(&b, `define mote position
-(
-  size [ 0.44 0.38 0.22 ]
-  drive "diff"
-  ctrl "wander"
-  ranger ( pose [ 0 0 -0.08 0 ] sensor ( range [ 0 %g ] fov 180 samples %d ) )
-)
-`, scanRange, c.samples)
+	b.WriteString(c.robot())
 	for i, wall := range [][4]float64{
 		{0.2, width + 0.2, width / 2, 0}, {0.2, width + 0.2, -width / 2, 0},
 		{width + 0.2, 0.2, 0, width / 2}, {width + 0.2, 0.2, 0, -width / 2},
@@ -40,4 +33,31 @@ func (c crowd) world(quit time.Duration) string {
 		fmt.Fprintf(&b, "mote ( name \"r%d\" pose [ %g %g 0 %d ] )\n", i, x, y, (i*137)%360-180)
 	}
 	return b.String()
+}
+
+// robot returns the definition of the model "mote".
+func (c crowd) robot() string {
+	if !c.hasRings {
+		return fmt.Sprintf(`define mote position
+(
+  size [ 0.44 0.38 0.22 ]
+  drive "diff"
+  ctrl "wander"
+  ranger ( pose [ 0 0 -0.08 0 ] sensor ( range [ 0 %g ] fov 180 samples %d ) )
+)
+`, scanRange, c.samples)
+	}
+	var sensors strings.Builder
+	for i := range ringSensors {
+		fmt.Fprintf(&sensors, "    sensor ( pose [ 0 0 0 %d ] range [ 0 %g ] fov 30 samples 1 )\n", i*360/ringSensors, ringRange)
+	}
+	return fmt.Sprintf(`define mote position
+(
+  size [ 0.1 0.1 0.1 ]
+  drive "diff"
+  ctrl "expand_swarm"
+  ranger ( pose [ 0 0 -0.05 0 ]
+%s  )
+)
+`, &sensors)
 }
