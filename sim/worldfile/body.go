@@ -93,6 +93,7 @@ func (in *interpreter) block(e *Entity) (shape, bool) {
 			in.Errorf(p.Pos, "%s has %d values; expected [x y]", p.Name, len(p.Values))
 			return s, false
 		}
+		in.warnOfSurplus(p, 2, "[x y]")
 		s.points[i] = Point{in.metres(p, 0), in.metres(p, 1)}
 	}
 	if p := in.tuple(e, "z", 2, "[bottom top]"); p != nil {

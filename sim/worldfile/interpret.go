@@ -226,6 +226,7 @@ func (in *interpreter) pose(e *Entity, name string, otherwise Pose) Pose {
 	out := otherwise
 	switch n := len(p.Values); {
 	case n >= 4:
+		in.warnOfSurplus(p, 4, "[x y z heading]")
 		out = Pose{in.metres(p, 0), in.metres(p, 1), in.metres(p, 2), in.value(p, 3) * in.angle}
 	case n == 3:
 		in.once("pose3", p.Pos, "%s has 3 values, as in Stage 2: using x, y and heading; Stage 4 expects [x y z heading]", name)
@@ -249,6 +250,7 @@ func (in *interpreter) size(e *Entity, name string, otherwise Size) Size {
 	out := otherwise
 	switch n := len(p.Values); {
 	case n >= 3:
+		in.warnOfSurplus(p, 3, "[x y z]")
 		out = Size{in.metres(p, 0), in.metres(p, 1), in.metres(p, 2)}
 	case n == 2:
 		in.once("size2", p.Pos, "%s has 2 values, as in Stage 2: using x and y; Stage 4 expects [x y z]", name)
@@ -273,6 +275,7 @@ func (in *interpreter) tuple(e *Entity, name string, n int, what string) *Proper
 		in.Errorf(p.Pos, "%s has %d values; expected %s", name, len(p.Values), what)
 		return nil
 	}
+	in.warnOfSurplus(p, n, what)
 	return p
 }
 

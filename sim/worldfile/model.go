@@ -370,6 +370,7 @@ func (in *interpreter) odomError(e *Entity) *Pose {
 	}
 	switch n := len(p.Values); {
 	case n >= 4:
+		in.warnOfSurplus(p, 4, "[x y z heading]")
 		return &Pose{in.metres(p, 0), in.metres(p, 1), in.metres(p, 2), in.value(p, 3) * in.angle}
 	case n == 3:
 		in.once("odom3", p.Pos, "odom_error has 3 values, as in Stage 2: using x, y and heading; Stage 4 expects [x y z heading]")

@@ -8,14 +8,17 @@ import (
 	"callboard/cmd/callboard/internal/scenarios/scenario"
 )
 
-// Substitute is scenario.Substitute with the error of a command.
+// Substitute is scenario.Substitute with the error of a command. It refuses values that overfill a tuple.
 func Substitute(env *cmdutil.Env, name string, isPlayerConfig bool, values map[string]string) (*scenario.Substituted, error) {
 	defer env.Reading.Store(env.Reading.Swap(true))
 	files, err := scenario.Substitute(name, isPlayerConfig, values)
 	if wrong, ok := errors.AsType[*scenario.Error](err); ok {
 		return nil, env.Problems(wrong.Problems)
 	}
-	return files, err
+	if err != nil {
+		return nil, err
+	}
+	return files, env.Problems(files.Surplus())
 }
 
 // WithValues adds to an error about substituted files the values that they had.
