@@ -1,5 +1,7 @@
 package recording
 
+import "encoding/json"
+
 // Trial describes the simulated run that a file has recorded.
 type Trial struct {
 	World      string         `json:"world"`
@@ -13,6 +15,8 @@ type Trial struct {
 	Outcome  string   `json:"outcome,omitempty"`  // as run reported it
 	Warnings []string `json:"warnings,omitempty"` // about the controller and the simulator
 	Sweep    Sweep    `json:"sweep,omitzero"`
+
+	Result json.RawMessage `json:"result,omitempty"` // as run needs it to resume a sweep
 }
 
 // Sweep describes what the trials of one command have in common.
@@ -22,6 +26,7 @@ type Sweep struct {
 	Axes          []Axis  `json:"axes,omitempty"`
 	HasController bool    `json:"controller,omitempty"`
 	IsStage       bool    `json:"stage,omitempty"`
+	HasUntil      bool    `json:"until,omitempty"` // a trial may end before Duration
 }
 
 // Axis is a parameter of a sweep, with its values in the order in which they were given.

@@ -24,8 +24,11 @@ func SummaryTableCells(s *experiment.Summary, measures []experiment.Measure, goa
 		cells = append(cells,
 			experiment.Cell{Name: m.Name + ".mean", Value: estimateText(e.Estimate, 3)},
 			experiment.Cell{Name: m.Name + ".sd", Value: e.SD},
-			experiment.Cell{Name: m.Name + experiment.SkippedSuffix, Value: e.Skipped},
 		)
+		for _, statistic := range experiment.RunStatistics {
+			cells = append(cells, experiment.Cell{Name: m.Name + statistic.Suffix, Value: estimateText(statistic.Of(e), 3)})
+		}
+		cells = append(cells, experiment.Cell{Name: m.Name + experiment.SkippedSuffix, Value: e.Skipped})
 	}
 	for _, goal := range goals {
 		e := s.Eventually[goal]
@@ -39,8 +42,11 @@ func SummaryTableCells(s *experiment.Summary, measures []experiment.Measure, goa
 }
 
 // PrintSummaryLegend explains the table of --summary.
-func PrintSummaryLegend(env *cmdutil.Env, goals []string, warmUp time.Duration) {
+func PrintSummaryLegend(env *cmdutil.Env, measures []experiment.Measure, goals []string, warmUp time.Duration) {
 	env.Say(env.Stdout, "\nBrackets hold 95 %% confidence intervals.")
+	if len(measures) > 0 {
+		env.Say(env.Stdout, "A .min, .max or .last is the mean of the runs' own values.")
+	}
 	if len(goals) > 0 {
 		env.Say(env.Stdout, "A .time is when the last robot met that rule, in s: the mean of the ARRIVED runs, without the NEVER runs.")
 	}

@@ -15,6 +15,7 @@ type SummaryPlot struct {
 	World            string
 	Runs             int
 	Duration, WarmUp float64 // s; a duration of 0 is unknown
+	HasUntil         bool    // a run may have ended before Duration
 
 	Axes      []experiment.Variable // the parameters of the summaries
 	Along     int                   // the index of the axis along x
@@ -74,7 +75,9 @@ func (p *SummaryPlot) title() string {
 	if p.World != "" {
 		title = p.World + ", " + title
 	}
-	if p.Duration > 0 {
+	if p.Duration > 0 && p.HasUntil {
+		title += fmt.Sprintf(" of up to %g s", p.Duration)
+	} else if p.Duration > 0 {
 		title += fmt.Sprintf(" of %g s", p.Duration)
 	}
 	title += ": means and 95 % confidence intervals"
@@ -103,6 +106,9 @@ func (p *SummaryPlot) panels(places []chart.SweepPoint) (panels []chart.SweepPan
 	}
 	for _, m := range p.Measures {
 		addPanel(chart.SweepPanel{Name: m.Name}, func(s *experiment.Summary) experiment.Estimate { return s.Measures[m.Name].Estimate })
+		for _, statistic := range experiment.RunStatistics {
+			addPanel(chart.SweepPanel{Name: m.Name + statistic.Suffix}, func(s *experiment.Summary) experiment.Estimate { return statistic.Of(s.Measures[m.Name]) })
+		}
 	}
 	for _, goal := range p.Goals {
 		timeOf := func(s *experiment.Summary) experiment.Estimate { return s.Eventually[goal].Estimate }

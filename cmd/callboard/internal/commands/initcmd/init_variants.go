@@ -34,7 +34,7 @@ func readVariants(env *cmdutil.Env, c *cli.Context, plan instances.Config) (*var
 	if err != nil {
 		return nil, err
 	}
-	variables, err := instanceVariables(c)
+	variables, err := instanceVariables(env, c)
 	if err != nil {
 		return nil, err
 	}
@@ -133,7 +133,7 @@ func instanceOriginals(c *cli.Context) (files []string, err error) {
 	return files, nil
 }
 
-func instanceVariables(c *cli.Context) (variables []experiment.Variable, err error) {
+func instanceVariables(env *cmdutil.Env, c *cli.Context) (variables []experiment.Variable, err error) {
 	for _, text := range cmdutil.TextsOf(c, "vary") {
 		variable, err := experiment.ParseVariable(text)
 		if err != nil {
@@ -141,6 +141,9 @@ func instanceVariables(c *cli.Context) (variables []experiment.Variable, err err
 		}
 		if variable.Name == cfgParameter || variable.Name == "trial" {
 			return nil, cmdutil.Usagef("--vary %q: query already has a column %s; expected another name", text, variable.Name)
+		}
+		if warning := variable.Warning(); warning != "" {
+			env.Say(env.Stderr, "warning: %s", warning)
 		}
 		variables = append(variables, variable)
 	}

@@ -72,7 +72,7 @@ func (q *querier) printStatistics(out *cmdresults.ResultRows) error {
 	if err := out.End(nil); err != nil || !out.IsTable() {
 		return err
 	}
-	cmdresults.PrintSummaryLegend(q.env, goals, q.warmUp)
+	cmdresults.PrintSummaryLegend(q.env, m.asked, goals, q.warmUp)
 	return nil
 }
 

@@ -82,6 +82,11 @@ func (s *study) duration() float64 {
 	return first
 }
 
+// hasUntil reports whether runs may have ended before their duration.
+func (s *study) hasUntil() bool {
+	return slices.ContainsFunc(s.experiments, func(e *recordedExperiment) bool { return e.sweep.HasUntil })
+}
+
 // notes returns what each of several experiments is, and the warnings about their results.
 func (s *study) notes() (all []string) {
 	for i, e := range s.experiments {

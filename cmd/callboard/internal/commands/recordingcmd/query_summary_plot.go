@@ -18,7 +18,7 @@ func (q *querier) saveSummaryPlot() error {
 	groups := q.groupRows()
 	plot := cmdresults.SummaryPlot{
 		World: groups[0].world, Duration: m.study.duration(), WarmUp: q.warmUp.Seconds(),
-		HasRules: m.showsPasses(), Measures: m.asked, Goals: experiment.Goals(m.rules),
+		HasRules: m.showsPasses(), Measures: m.asked, Goals: experiment.Goals(m.rules), HasUntil: m.study.hasUntil(),
 	}
 	differences := differingKeys(groups)
 	runs := map[recordedRunKey]bool{}

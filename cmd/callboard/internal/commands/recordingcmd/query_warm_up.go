@@ -44,7 +44,11 @@ func (q *querier) checkWarmUp(last float64) error {
 	if q.warmUp == 0 || q.current.Kind == recording.Underway || q.currentAbort() != nil {
 		return nil
 	}
-	isSimulated := q.isSimulated()
+	trial, _ := recordedTrial(q.current) // identifyRun reports the error
+	isSimulated := trial != nil
+	if isSimulated && trial.Sweep.HasUntil && q.warmUp.Seconds() < trial.Sweep.Duration {
+		return nil // other runs may last longer, and this one gets empty measures, as in run
+	}
 	longest := 0.0
 	for _, span := range q.worlds.searchedSpans(last) {
 		end := span.Last

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"runtime"
+	"slices"
 	"sync"
 	"time"
 
@@ -67,6 +68,10 @@ or sends NaN (invalid). Collisions are counted by the simulator, whatever the se
 The time to an --eventually is that of a run's last robot. Its mean is over the runs that
 arrived; the others are counted apart.
 
+--until is an --eventually that also ends the run, so rules and measures cover only the way
+there. --resume completes a sweep that was recorded with --record: it repeats the runs that
+are missing or ended in an error, replaces their files, and prints the whole table.
+
 Exits with status 0 only if all runs pass. Each failure is printed with the command
 that repeats it.`,
 		Examples: []string{
@@ -76,6 +81,7 @@ that repeats it.`,
 			"callboard run cave --wander --fault freeze:laser@5-20",
 			"callboard worlds export warehouse && callboard run warehouse --wander --duration 5 --config warehouse-rules.toml",
 			`callboard run warehouse --controller 'python3 dock.py' --eventually 'inside("dock")'`,
+			"callboard run cave --wander --robot r0 --until 'pose.x > 0' --seeds 1-10 --record runs --resume --summary",
 			`callboard run cave --player-controller './avoid -p $CALLBOARD_PLAYER_PORT' --each-robot`,
 			`callboard run run.mcap --controller 'python3 dock.py' --never position.stall`,
 		},
@@ -98,6 +104,7 @@ that repeats it.`,
 			cmdutil.Repeated("fault", "inject a sensor `FAULT`, KIND:[ROBOT/]DEVICE@FROM[-TO] (repeatable)"),
 			cmdutil.Repeated("never", "fail if `CONDITION` holds for any robot (repeatable)"),
 			cmdutil.Repeated("eventually", "fail unless `CONDITION` has held for each robot (repeatable)"),
+			cmdutil.Repeated("until", "like --eventually, and end the run once `CONDITION` has held (repeatable)"),
 			cmdresults.MinCoverageFlag(coverage),
 			cmdutil.Repeated("measure", "report min, mean, max and last of `NAME=EXPR` (repeatable)"),
 			cmdresults.WarmUpFlag(warmUp),
@@ -107,6 +114,7 @@ that repeats it.`,
 			cmdconfig.MsgPathFlag(),
 			&cli.StringFlag{Name: "record", Usage: "keep a recording of every run in `DIR`"},
 			&cli.StringFlag{Name: "record-failures", Usage: "keep a recording of each run that does not pass in `DIR`"},
+			&cli.BoolFlag{Name: "resume", Usage: "with --record, do only the runs that are missing or ended in an error"},
 			&cli.BoolFlag{Name: "summary", Usage: "print one row for each combination, with confidence intervals"},
 			&cli.BoolFlag{Name: "per-robot", Usage: "print one row for each run and robot"},
 			&cli.StringFlag{Name: "plot", Usage: "draw the summary in `FILE.png` or FILE.svg"},
@@ -135,12 +143,18 @@ that repeats it.`,
 			if err := sourceFlags(c, args[0], isRecorded); err != nil {
 				return err
 			}
+			if c.Bool("resume") && !c.IsSet("record") {
+				return cmdutil.Usagef("--resume needs --record DIR, the folder with the runs so far")
+			}
 			plan := experiment.Config{
 				Seeds: seeds.Or([]uint64{1}), Jobs: jobs.Or(runtime.GOMAXPROCS(0)), Wander: c.Bool("wander"), Scatter: c.Bool("scatter"),
 				Controller: c.String("controller"), Timeout: timeout.Value, MinCoverage: cmdresults.MinCoverage(coverage), Realtime: c.Bool("realtime"),
 				Robots: cmdutil.TextsOf(c, "robot"), RecordFailures: c.String("record") + c.String("record-failures"), RecordPasses: c.IsSet("record"),
 			}
-			plan.Rules = judge.Rule{Robots: plan.Robots}.Rules(cmdutil.TextsOf(c, "never"), cmdutil.TextsOf(c, "eventually"))
+			plan.Resume = c.Bool("resume")
+			until := cmdutil.TextsOf(c, "until")
+			plan.Until = len(until)
+			plan.Rules = judge.Rule{Robots: plan.Robots}.Rules(cmdutil.TextsOf(c, "never"), slices.Concat(cmdutil.TextsOf(c, "eventually"), until))
 			if plan.Measures, err = cmdresults.MeasureFlags(c); err != nil {
 				return err
 			}
@@ -148,7 +162,7 @@ that repeats it.`,
 				return cmdresults.ErrWarmUpWithoutMeasure()
 			}
 			plan.WarmUp = warmUp.Value
-			if err := sweepFlags(c, teams.Value, &plan); err != nil {
+			if err := sweepFlags(env, c, teams.Value, &plan); err != nil {
 				return err
 			}
 			for _, text := range cmdutil.TextsOf(c, "fault") {
@@ -206,6 +220,9 @@ func runExperiment(ctx context.Context, env *cmdutil.Env, c *cli.Context, plan e
 	}
 	e, err := experiment.New(plan)
 	if bad, ok := errors.AsType[*judge.Problem](err); ok {
+		if bad.Of == string(judge.Eventually) && plan.IsUntil(bad.Name) {
+			bad.Of = "until"
+		}
 		return cmdresults.WrongRule(bad)
 	} else if err != nil {
 		return err
@@ -252,7 +269,11 @@ func runExperiment(ctx context.Context, env *cmdutil.Env, c *cli.Context, plan e
 		}
 	}
 	if report.runs < e.Runs() {
-		return fmt.Errorf("interrupted after %d of %d %s", report.runs, e.Runs(), unit)
+		advice := ""
+		if plan.RecordPasses {
+			advice = "; the same command with --resume does the rest"
+		}
+		return fmt.Errorf("interrupted after %d of %d %s%s", report.runs, e.Runs(), unit, advice)
 	}
 	return err
 }

@@ -47,7 +47,7 @@ func addCommands(env *cmdutil.Env, c *cli.Context, plan experiment.Config, r *ex
 	if plan.Player != nil && plan.Player.Port != 0 {
 		r.Repeat += cmdutil.ShellFlag("player-port", fmt.Sprint(plan.Player.Port))
 	}
-	for _, name := range []string{"config", "never", "eventually", "measure", "robot", "fault", "msg-path"} {
+	for _, name := range []string{"config", "never", "eventually", "until", "measure", "robot", "fault", "msg-path"} {
 		for _, text := range cmdutil.TextsOf(c, name) {
 			r.Repeat += cmdutil.ShellFlag(name, text)
 		}

@@ -36,6 +36,7 @@ var simulationFlags = []struct{ name, reason string }{
 	{"fault", "its readings are played unchanged; make it with run WORLD --fault --record"},
 	{"record", "the new one would have the same readings"},
 	{"record-failures", "the new one would have the same readings"},
+	{"resume", "its runs are not recorded"},
 }
 
 var recordingEnding = regexp.MustCompile(`(?i)\.(log|clf|mcap|bag|db3|gz|bz2|zst)$`)

@@ -11,6 +11,7 @@ import (
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/experiments/experiment"
 	"callboard/cmd/callboard/internal/experiments/limiting"
+	"callboard/internal/phrase"
 
 	"github.com/urfave/cli/v2"
 )
@@ -29,7 +30,8 @@ type runReport struct {
 	cases     []experiment.Result // for --junit
 
 	runs, passed int
-	failures     failureNotes // a note for each run that did not pass; with --summary, for the first of each outcome
+	earlier      map[experiment.Earlier]int // the number of runs; see --resume
+	failures     failureNotes               // a note for each run that did not pass; with --summary, for the first of each outcome
 	noted        map[experiment.Outcome]bool
 	unrecorded   bool   // a rule was broken in a run without a recording
 	firstView    string // the command that opens the first recording
@@ -48,10 +50,11 @@ func newRunReport(env *cmdutil.Env, c *cli.Context, plan *experiment.Config) (*r
 	rules, err := plan.Scenario.Rules(plan.Rules)
 	return &runReport{
 		env: env, flags: c, plan: plan, rules: rules,
-		goals: experiment.Goals(rules),
-		rows:  cmdresults.NewResultRows(env, c.Bool("json"), c.Bool("csv")),
-		noted: map[experiment.Outcome]bool{},
-		clips: cmdutil.Table{Headings: []string{"SEED", "TIME", "CLIP", "NOTE"}, Right: cmdutil.Numbers(1)},
+		goals:   experiment.Goals(rules),
+		rows:    cmdresults.NewResultRows(env, c.Bool("json"), c.Bool("csv")),
+		earlier: map[experiment.Earlier]int{},
+		noted:   map[experiment.Outcome]bool{},
+		clips:   cmdutil.Table{Headings: []string{"SEED", "TIME", "CLIP", "NOTE"}, Right: cmdutil.Numbers(1)},
 	}, err
 }
 
@@ -81,6 +84,7 @@ func (o *runReport) add(r experiment.Result) error {
 
 func (o *runReport) count(r *experiment.Result) {
 	o.runs++
+	o.earlier[r.Earlier]++
 	o.firstView = cmp.Or(o.firstView, r.View)
 	for _, f := range r.Clips {
 		o.clips.Add(fmt.Sprint(r.Seed), fmt.Sprintf("%.3f", f.Time), f.File, cmp.Or(f.Note(), "-"))
@@ -188,7 +192,7 @@ func (o *runReport) end() error {
 	if o.rows.IsTable() {
 		notes = o.env.Stdout
 		if len(o.summaries) > 0 && o.flags.Bool("summary") {
-			cmdresults.PrintSummaryLegend(o.env, o.goals, o.plan.WarmUp)
+			cmdresults.PrintSummaryLegend(o.env, o.plan.Measures, o.goals, o.plan.WarmUp)
 		}
 		o.printRuleTotals()
 	}
@@ -216,6 +220,11 @@ func (o *runReport) printNotes(to io.Writer) {
 	}
 	if o.unrecorded {
 		o.env.Say(to, "\nAdd --record-failures DIR to get a recording to view.")
+	}
+	if o.plan.Resume {
+		kept := o.earlier[experiment.Kept]
+		o.env.Say(to, "\n--resume kept %s and repeated %d: %d missing, %d after an error.",
+			phrase.Plural(kept, "run"), o.runs-kept, o.earlier[experiment.Missing], o.earlier[experiment.Unjudged])
 	}
 	if o.runs > 0 && (o.rows.IsTable() || o.passed < o.runs) {
 		o.env.Say(to, "\n%d of %d passed (%d %%)", o.passed, o.runs, cmdresults.RoundedPercent(o.passed, o.runs))

@@ -14,13 +14,16 @@ import (
 )
 
 // sweepFlags checks the flags for sweeps and applies them to plan.
-func sweepFlags(c *cli.Context, teams []int, plan *experiment.Config) error {
+func sweepFlags(env *cmdutil.Env, c *cli.Context, teams []int, plan *experiment.Config) error {
 	plan.Teams = teams
 	plan.PerRobot = c.Bool("per-robot")
 	for _, text := range cmdutil.TextsOf(c, "vary") {
 		v, err := experiment.ParseVariable(text)
 		if err != nil {
 			return cmdutil.Usagef("--vary %q: %v", text, err)
+		}
+		if warning := v.Warning(); warning != "" {
+			env.Say(env.Stderr, "warning: %s", warning)
 		}
 		plan.Vary = append(plan.Vary, v)
 	}
@@ -111,7 +114,7 @@ func (o *runReport) savePlot(name string) error {
 	plot := cmdresults.SummaryPlot{
 		World: o.plan.Scenario.Name, Runs: o.runs, Duration: o.plan.Duration.Seconds(), WarmUp: o.plan.WarmUp.Seconds(),
 		Axes: o.plan.Axes(), Along: plottedAxis(o.flags, o.plan.Axes()), Summaries: o.summaries,
-		HasRules: len(o.rules) > 0, Measures: o.plan.Measures, Goals: o.goals,
+		HasRules: len(o.rules) > 0, Measures: o.plan.Measures, Goals: o.goals, HasUntil: o.plan.Until > 0,
 	}
 	return plot.Save(name)
 }

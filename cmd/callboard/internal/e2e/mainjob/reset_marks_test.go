@@ -92,7 +92,7 @@ func TestResetsBeginTrials(t *testing.T) {
 func TestSummaryOfTrials(t *testing.T) {
 	files := threeResets(t, "whole.log", false)
 	const flags = "--summary --measure x=position.x --eventually position.x>2"
-	const statistics = ` +0.0 \[0.0, 0.0\] +%s +1.500 \[-0.651, 3.651\] +0.866 +2.10 \[2.10, 2.10\] +2 +1\n`
+	const statistics = ` +0.0 \[0.0, 0.0\] +%s +1.500 \[-0.651, 3.651\] +0.866(?: +\S+ \[\S+ \S+\]){3} +2.10 \[2.10, 2.10\] +2 +1\n`
 	expectQuery(t, files, flags, `^1 RUNS +PASSED .*\n +3 +2 +0 +0.67 \[0.21, 0.94\]`+fmt.Sprintf(statistics, `6.0 \[-2.6, 14.6\]`))
 	expectQuery(t, files, flags+" --per-robot", `^1 ROBOT +RUNS +ERRORS .*\na +3 +0`+fmt.Sprintf(statistics, `3.0 \[-1.3, 7.3\]`)+`b +3 `)
 	expectQuery(t, files, "--summary --per-robot --csv", `^0 robot,world,runs,.*\na,.*\nb,.*\n`)

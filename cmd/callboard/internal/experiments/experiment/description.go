@@ -12,13 +12,14 @@ import (
 func (e *Experiment) describe(t *trial, r *Result) *recording.Trial {
 	return &recording.Trial{
 		World: r.World, Seed: r.Seed, Parameters: r.Parameters, Experiment: e.checksum(), Digest: r.Digest, Robots: t.robots,
-		Outcome: string(r.Outcome), Warnings: t.warnings, Sweep: e.config.Describe(),
+		Outcome: string(r.Outcome), Warnings: t.warnings, Sweep: e.config.Describe(), Result: encodeResult(&e.config, r),
 	}
 }
 
 // Describe returns what all trials of the sweep have in common.
 func (c *Config) Describe() recording.Sweep {
 	s := recording.Sweep{Settings: c.settingsText(), Duration: c.Duration.Seconds(), HasController: c.Controller != "", IsStage: c.Stage != nil}
+	s.HasUntil = c.Until > 0
 	for _, axis := range c.Axes() {
 		s.Axes = append(s.Axes, recording.Axis{Name: axis.Name, Values: axis.Values, IsInFiles: c.IsInFiles(axis.Name)})
 	}
@@ -50,7 +51,11 @@ func (c *Config) settingsText() string {
 	}
 	rules, _ := c.Scenario.Rules(c.Rules) // newExperiment has checked them
 	for _, rule := range rules {
-		parts = append(parts, rule.String())
+		if c.IsUntil(rule.Name) {
+			parts = append(parts, "until "+rule.When)
+		} else {
+			parts = append(parts, rule.String())
+		}
 	}
 	return strings.Join(parts, ", ")
 }

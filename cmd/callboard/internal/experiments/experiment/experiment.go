@@ -49,6 +49,7 @@ type Config struct {
 	Hint func(text string)
 
 	Rules       []judge.Rule // beside those of the scenario
+	Until       int          // a trial ends once so many last Rules, all Eventually, have held; default 0: it lasts for Duration
 	MinCoverage *float64     // see judge.RequiredCoverage
 	Measures    []Measure
 	WarmUp      time.Duration // simulated time before which Measures take no samples
@@ -56,6 +57,7 @@ type Config struct {
 
 	RecordFailures string // folder for recordings of trials that do not pass; default none
 	RecordPasses   bool   // trials that pass are kept there too
+	Resume         bool   // with RecordPasses: a trial that is recorded there as passed or failed does not run again
 
 	PerRobot bool // results have Robots
 

@@ -27,6 +27,7 @@ type judging struct {
 	limits []*limiting.Robot // by robot; none without those
 	orders []*orders         // likewise
 	clips  []*clips.Robot    // by robot, if there is a query; nil unless a rule records it
+	ending *ending           // nil for a recording; see recordedEnd
 
 	hasClients bool // the controller's subscriptions share the robots' views, so they need all readings
 }
@@ -75,6 +76,7 @@ func checkPatterns(c *Config, robots []string) error {
 
 // newJudging cuts clips unless cutting is nil.
 func newJudging(c *Config, cutting *clips.Run, names []string, devices func(robot int) []*player.Device) (j judging, err error) {
+	j.ending = &ending{rules: c.untilRules(), firstRule: len(c.Scenario.Config.Rules) + len(c.Rules) - c.Until}
 	if j.query, err = compile(c); j.query == nil {
 		return j, err
 	}
@@ -89,6 +91,7 @@ func newJudging(c *Config, cutting *clips.Run, names []string, devices func(robo
 func (j *judging) addRobot(cutting *clips.Run, name, world string, devices []*player.Device, now float64) {
 	i := len(j.robots)
 	sink := j.sink(name)
+	sink.Rule = j.ending.follow(name)
 	if j.clips = append(j.clips, nil); cutting != nil {
 		j.clips[i] = cutting.NewRobot(name)
 	}

@@ -49,20 +49,11 @@ func ParseVariable(text string) (Variable, error) {
 	case strings.HasPrefix(name, "CALLBOARD_"):
 		return Variable{}, errors.New("names that start with CALLBOARD_ are reserved")
 	}
-	v := Variable{Name: name}
-	seen := map[string]bool{}
-	for value := range strings.SplitSeq(list, ",") {
-		value = strings.TrimSpace(value)
-		if value == "" {
-			return Variable{}, fmt.Errorf("value %d is empty; expected a list such as 0.3,0.6", len(v.Values)+1)
-		}
-		if seen[value] {
-			return Variable{}, fmt.Errorf("%q is listed twice", value)
-		}
-		seen[value] = true
-		v.Values = append(v.Values, value)
+	values, err := splitValues(list)
+	if err != nil {
+		return Variable{}, err
 	}
-	return v, nil
+	return Variable{Name: name, Values: values}, nil
 }
 
 // ParseTeams parses a list such as "1-4,10". It returns the sizes sorted, each once.

@@ -119,6 +119,7 @@ func (t *trial) preparePlayback(ctx context.Context, e *Experiment) (err error) 
 	if err := e.recordedVerdict.search(ctx, t.config); err != nil {
 		return err
 	}
+	t.config = t.config.lasting(e.recordedVerdict.duration)
 	if t.source, err = newPlayback(t.config); err != nil {
 		return err
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"sync"
+	"time"
 
 	"callboard/bridge/recording"
 	"callboard/bridge/recording/query"
@@ -24,6 +25,7 @@ type recordedVerdict struct {
 	verdict  judge.Verdict
 	limits   []*limiting.Robot // when the rules of the scenario would have acted
 	abort    *Abort            // nil unless the recorded run ended without a verdict
+	duration time.Duration     // that was judged; Config.Until may have shortened it
 	warnings []string
 	err      error
 
@@ -56,11 +58,34 @@ func (r *Recording) compile(c *Config) (*query.Query, error) {
 
 // search judges the recording, unless an earlier trial has.
 func (v *recordedVerdict) search(ctx context.Context, c *Config) error {
-	v.once.Do(func() { v.err = v.judge(ctx, c) })
+	v.once.Do(func() { v.err = v.judgeUntilEnd(ctx, c) })
 	return v.err
 }
 
+// judgeUntilEnd judges the recording a second time if Config.Until ends it early.
+func (v *recordedVerdict) judgeUntilEnd(ctx context.Context, c *Config) error {
+	if err := v.judge(ctx, c); err != nil {
+		return err
+	}
+	end, isReached := recordedEnd(c, v.verdict.Robots)
+	if !isReached || end >= c.Duration {
+		return nil
+	}
+	v.limits = nil
+	v.warnings = nil
+	v.problems = 0
+	return v.judge(ctx, c.lasting(end))
+}
+
+// lasting returns a copy with another Duration.
+func (c *Config) lasting(duration time.Duration) *Config {
+	changed := *c
+	changed.Duration = duration
+	return &changed
+}
+
 func (v *recordedVerdict) judge(ctx context.Context, c *Config) error {
+	v.duration = c.Duration
 	q, err := c.Recording.compile(c)
 	if err != nil {
 		return err

@@ -60,6 +60,8 @@ type Result struct {
 
 	Took time.Duration `json:"-"` // wall time
 
+	Earlier Earlier `json:"-"` // with Config.Resume
+
 	broken judge.Rule // that decided the outcome, if any
 }
 

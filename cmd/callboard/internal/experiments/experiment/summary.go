@@ -40,6 +40,24 @@ type MeasureEstimate struct {
 	Estimate
 	Runs    int      `json:"runs"`    // in which it had a value
 	Skipped *float64 `json:"skipped"` // share of the samples of all runs; nil without samples
+
+	// These describe each run's own min, max and last.
+	Min  Estimate `json:"min"`
+	Max  Estimate `json:"max"`
+	Last Estimate `json:"last"`
+}
+
+// RunStatistic is a value that a measure has in each run, beside its mean.
+type RunStatistic struct {
+	Suffix string // of the measure's name
+	Of     func(MeasureEstimate) Estimate
+}
+
+// RunStatistics lists them in the order of their columns.
+var RunStatistics = []RunStatistic{
+	{".min", func(e MeasureEstimate) Estimate { return e.Min }},
+	{".max", func(e MeasureEstimate) Estimate { return e.Max }},
+	{".last", func(e MeasureEstimate) Estimate { return e.Last }},
 }
 
 // Tally collects the runs of one combination.
@@ -52,9 +70,9 @@ type Tally struct {
 }
 
 type measureTally struct {
-	name             string
-	means            []float64
-	samples, counted int64
+	name                         string
+	means, minima, maxima, lasts []float64 // by run
+	samples, counted             int64
 }
 
 // NewTally returns an empty tally for the combination of a result. goals names the Eventually rules.
@@ -92,6 +110,9 @@ func (t *Tally) Add(r *Result) {
 		m.samples += r.Samples[m.name]
 		if s := r.Measures[m.name]; s != nil {
 			m.means = append(m.means, s.Mean)
+			m.minima = append(m.minima, s.Min)
+			m.maxima = append(m.maxima, s.Max)
+			m.lasts = append(m.lasts, s.Last)
 			m.counted += s.Count
 		}
 	}
@@ -105,7 +126,7 @@ func (t *Tally) Summary() Summary {
 	s.Distance = estimate(t.distances)
 	s.Measures = map[string]MeasureEstimate{}
 	for _, m := range t.measures {
-		e := MeasureEstimate{Estimate: estimate(m.means), Runs: len(m.means)}
+		e := MeasureEstimate{Estimate: estimate(m.means), Runs: len(m.means), Min: estimate(m.minima), Max: estimate(m.maxima), Last: estimate(m.lasts)}
 		if m.samples > 0 {
 			e.Skipped = new(float64(m.samples-m.counted) / float64(m.samples))
 		}
@@ -134,6 +155,11 @@ func (s *Summary) Cells(measures []Measure, goals []string) []Cell {
 	}
 	for _, goal := range goals {
 		cells = append(cells, s.Eventually[goal].cells(goal)...)
+	}
+	for _, m := range measures { // last, because scripts may count the columns
+		for _, statistic := range RunStatistics {
+			cells = append(cells, statistic.Of(s.Measures[m.Name]).cells(m.Name+statistic.Suffix)...)
+		}
 	}
 	return cells
 }

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"maps"
 	"os"
 	"sync"
@@ -24,8 +25,9 @@ type Sweep struct {
 	smallest     map[*Variant]*Experiment // of the smallest team
 	hasClips     bool
 	warnings     warnings
+	earlier      map[int]earlierTrial // by job; nil without Config.Resume
 
-	work                   float64 // steps times team size, of all trials
+	work                   float64 // steps times team size, of all trials that run
 	done, finished, failed atomic.Int64
 }
 
@@ -71,6 +73,11 @@ func New(c Config) (*Sweep, error) {
 		s.work += float64(steps) * float64(max(s.teamOf(i), 1)) * float64(len(c.Seeds))
 	}
 	s.warnings = newWarnings(&s.config, worldWarnings)
+	if c.Resume {
+		if s.earlier, err = s.readFolder(); err != nil {
+			return nil, fmt.Errorf("--resume: %w", err)
+		}
+	}
 	return s, nil
 }
 
@@ -173,35 +180,74 @@ func (s *Sweep) Run(ctx context.Context, take func(Result) error) error {
 	return cmp.Or(takeErr, context.Cause(ctx))
 }
 
-func (s *Sweep) dispatch(ctx context.Context, waiting chan<- job) (err error) {
-	prepared := maps.Clone(s.smallest) // of the current team
-	for combination := range s.combinations {
-		team := s.teamOf(combination)
-		if combination > 0 && team != s.teamOf(combination-1) {
-			clear(prepared)
+func (s *Sweep) dispatch(ctx context.Context, waiting chan<- job) error {
+	for j, err := range s.jobs() {
+		if err != nil {
+			return err
 		}
-		values := combinationAt(s.axes, combination)
-		variant := s.config.variantOf(values)
-		if prepared[variant] == nil {
-			if prepared[variant], err = s.prepareTeam(variant, team); err != nil {
-				return variant.explain(err)
-			}
+		if err := s.earlier[j.index].removeObsolete(); err != nil {
+			return err
 		}
-		e := *prepared[variant]
-		e.config.combination = values
-		e.files = s.smallest[variant].files
-		e.filesSum = s.smallest[variant].filesSum
-		e.clips = s.smallest[variant].clips
-		e.stepped = stepCounter{&s.done, int64(max(team, 1))}
-		for i, seed := range s.config.Seeds {
-			select {
-			case waiting <- job{index: combination*len(s.config.Seeds) + i, experiment: &e, seed: seed}:
-			case <-ctx.Done():
-				return nil
-			}
+		select {
+		case waiting <- j:
+		case <-ctx.Done():
+			return nil
 		}
 	}
 	return nil
+}
+
+// jobs yields all trials in order. An error is its last value.
+func (s *Sweep) jobs() iter.Seq2[job, error] {
+	return func(yield func(job, error) bool) {
+		prepared := maps.Clone(s.smallest) // of the current team
+		for combination := range s.combinations {
+			if combination > 0 && s.teamOf(combination) != s.teamOf(combination-1) {
+				clear(prepared)
+			}
+			e, err := s.experimentOf(combination, prepared)
+			if err != nil {
+				yield(job{}, err)
+				return
+			}
+			for i, seed := range s.config.Seeds {
+				if !yield(job{index: combination*len(s.config.Seeds) + i, experiment: e, seed: seed}, nil) {
+					return
+				}
+			}
+		}
+	}
+}
+
+// experimentOf returns the experiment of a combination. prepared caches those of its team.
+func (s *Sweep) experimentOf(combination int, prepared map[*Variant]*Experiment) (_ *Experiment, err error) {
+	team := s.teamOf(combination)
+	values := combinationAt(s.axes, combination)
+	variant := s.config.variantOf(values)
+	if prepared[variant] == nil {
+		if prepared[variant], err = s.prepareTeam(variant, team); err != nil {
+			return nil, variant.explain(err)
+		}
+	}
+	e := *prepared[variant]
+	e.config.combination = values
+	e.files = s.smallest[variant].files
+	e.filesSum = s.smallest[variant].filesSum
+	e.clips = s.smallest[variant].clips
+	e.stepped = stepCounter{&s.done, int64(max(team, 1))}
+	return &e, nil
+}
+
+// resultOf runs a job, unless the folder of a resumed sweep has its result.
+func (s *Sweep) resultOf(ctx context.Context, j job) (r Result) {
+	earlier := s.earlier[j.index]
+	if earlier.state == Kept {
+		r = *earlier.result
+	} else {
+		r = j.experiment.runSeed(ctx, j.seed)
+	}
+	r.Earlier = earlier.state
+	return r
 }
 
 func (s *Sweep) runJobs(ctx context.Context, waiting <-chan job, finished chan<- job) {
@@ -209,7 +255,7 @@ func (s *Sweep) runJobs(ctx context.Context, waiting <-chan job, finished chan<-
 		if ctx.Err() != nil {
 			return
 		}
-		j.result = j.experiment.runSeed(ctx, j.seed)
+		j.result = s.resultOf(ctx, j)
 		if ctx.Err() != nil {
 			return
 		}
@@ -246,7 +292,7 @@ func (s *Sweep) deliverInOrder(finished <-chan job, deliver func(job)) {
 // Progress returns the share of the work done, the number of finished trials, and how
 // many of those did not pass. It is safe to call during Run.
 func (s *Sweep) Progress() (share float64, finished, failed int64) {
-	return float64(s.done.Load()) / s.work, s.finished.Load(), s.failed.Load()
+	return float64(s.done.Load()) / max(s.work, 1), s.finished.Load(), s.failed.Load()
 }
 
 // Warnings lists, after Run, why the results may not mean what the user expects. It leaves

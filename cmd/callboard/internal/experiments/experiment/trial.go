@@ -64,7 +64,7 @@ func (e *Experiment) runTrial(ctx context.Context, seed uint64, record bool, w *
 		if t.judge.query != nil {
 			r.Warnings = append(r.Warnings, t.judge.query.GuessWarnings(t.judge.robots)...)
 		}
-		if t.config.PerRobot {
+		if t.config.PerRobot || t.config.RecordPasses { // a resumed sweep may ask for them
 			r.Robots = t.robotResults(verdict)
 		}
 		if r.measured(verdict); err == nil {
@@ -109,6 +109,7 @@ func (t *trial) noteWarnings() {
 	for _, warning := range t.source.warnings() {
 		t.warnings = append(t.warnings, fmt.Sprintf("seed %d: %s", t.seed, warning))
 	}
+	t.warnings = append(t.warnings, t.warmUpWarnings()...)
 }
 
 func (t *trial) prepare(ctx context.Context, e *Experiment, record bool) (err error) {
@@ -156,7 +157,7 @@ func (t *trial) run(ctx context.Context, e *Experiment) (err error) {
 	if t.restrict(); t.controller != nil {
 		err = t.controller.Await(ctx)
 	}
-	for err == nil && t.steps < e.steps {
+	for isLast := false; err == nil && !isLast; {
 		t.deliverPublished()
 		if err := t.source.Step(t); err != nil {
 			return err
@@ -166,8 +167,9 @@ func (t *trial) run(ctx context.Context, e *Experiment) (err error) {
 		if err = cmp.Or(t.err, ctx.Err()); err != nil {
 			break
 		}
+		isLast = t.steps == e.steps || t.judge.ending.isReached()
 		if t.controller != nil {
-			t.controller.Stepped(t.now(), t.steps == e.steps)
+			t.controller.Stepped(t.now(), isLast)
 		}
 		if t.restrict(); t.controller != nil {
 			err = t.controller.Await(ctx)
