@@ -170,6 +170,7 @@ func newPlot(title string) *plot.Plot {
 	for _, axis := range []*plot.Axis{&p.X, &p.Y} {
 		axis.Label.TextStyle.Font = font.From(plot.DefaultFont, px(14))
 		axis.Tick.Label.Font = font.From(plot.DefaultFont, px(13))
+		axis.Tick.Marker = plot.TickerFunc(exactTicks)
 		axis.Color, axis.Tick.Color = color.Gray{0x66}, color.Gray{0x66}
 	}
 	p.BackgroundColor = color.White
