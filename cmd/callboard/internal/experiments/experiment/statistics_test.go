@@ -74,8 +74,8 @@ func TestSummaryCountsErrorsApart(t *testing.T) {
 		return &Result{Outcome: outcome, Collisions: collisions, Measured: NewMeasured([]judge.Summary{{Name: "v", Statistics: v, Samples: 10}})}
 	}
 	tally := NewTally(&Result{}, []Measure{{Name: "v"}}, nil, 0)
-	tally.Add(result(Pass, 0, &judge.Statistics{Mean: 1, Count: 10}))
-	tally.Add(result(Fail, 6, &judge.Statistics{Mean: 2, Count: 5}))
+	tally.Add(result(Pass, 0, &judge.Statistics{Min: -1, Mean: 1, Max: 3, Last: 0, Count: 10}))
+	tally.Add(result(Fail, 6, &judge.Statistics{Min: -2, Mean: 2, Max: 7, Last: 5, Count: 5}))
 	tally.Add(result(Fail, 3, nil))
 	tally.Add(result(Error, 100, &judge.Statistics{Mean: 100, Count: 10}))
 	tally.Add(result(Timeout, 100, nil))
@@ -85,7 +85,10 @@ func TestSummaryCountsErrorsApart(t *testing.T) {
 		Collisions: estimate([]float64{0, 6, 3}),
 		Distance:   estimate([]float64{0, 0, 0}),
 		Eventually: map[string]ArrivalEstimate{},
-		Measures:   map[string]MeasureEstimate{"v": {Estimate: estimate([]float64{1, 2}), Runs: 2, Skipped: new(0.5)}},
+		Measures: map[string]MeasureEstimate{"v": {
+			Estimate: estimate([]float64{1, 2}), Runs: 2, Skipped: new(0.5),
+			Min: estimate([]float64{-1, -2}), Max: estimate([]float64{3, 7}), Last: estimate([]float64{0, 5}),
+		}},
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)
