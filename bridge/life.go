@@ -168,6 +168,7 @@ func (b *life) newRobots() error {
 		Rules: b.settings.Load().Rules, RuleMatcher: b.ruleMatcher,
 		Clips: b.clipWriter, ROSBridges: b.rosBridges, ClaimOf: b.claimRecords,
 		SinkDelay: b.node.Delay, IsPooled: b.isPooled, Wanders: b.config.Wanders, HasOtherBrokers: b.hasOtherBrokers,
+		HasPool:  b.settings.Load().Fleet != nil,
 		Settings: func(robot string) config.Robot { return b.settings.Load().Robots[robot] },
 	}
 	if !b.config.Recorded {
@@ -266,6 +267,7 @@ func (b *life) servers() []robots.Server {
 
 func (b *life) server(p config.Player) robots.Server {
 	s := robots.Server{Address: p.Address, Robot: p.Robot, Robots: p.Robots, World: p.World, Devices: p.Devices, Dial: b.config.Dial}
+	s.Ports = p.Ports
 	s.Jitter = b.config.host().Jitter
 	s.Settings, s.OpenTimeout = b.settings.Load().Settings(p), time.Duration(p.OpenTimeout*float64(time.Second))
 	if source := b.settings.Load().sourceOf(p); source != nil {

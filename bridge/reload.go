@@ -72,8 +72,8 @@ func (b *Bridge) apply(c *config.Config) error {
 // warnOfPorts names the robots whose gateway port would change with a restart.
 func (b *Bridge) warnOfPorts(s *settings) {
 	var moved []string
-	for i, name := range s.RobotNames() {
-		if s.ports[name] != i {
+	for i, name := range s.GatewaySlots() {
+		if name != "" && s.ports[name] != i {
 			moved = append(moved, name)
 		}
 	}

@@ -36,7 +36,7 @@ type settings struct {
 
 // newSettings prepares a configuration. Robots in ports keep their gateway port.
 func newSettings(c *config.Config, ports map[string]int) (s *settings, err error) {
-	s = &settings{Config: c, ports: gateway.AssignPorts(c.RobotNames(), ports), transport: link.TCP{}, limits: c.LimitsDigest()}
+	s = &settings{Config: c, ports: gateway.AssignPorts(c.GatewaySlots(), ports), transport: link.TCP{}, limits: c.LimitsDigest()}
 	if s.compiler, err = condition.New(condition.Config{Zones: c.Zones, Length: c.Limits.ConditionLength}); err != nil {
 		return nil, err
 	}

@@ -7,6 +7,7 @@ import (
 
 	"callboard/internal/problem"
 	"callboard/internal/safefile"
+	"callboard/player/joined"
 	"callboard/player/playercfg"
 	"callboard/subscribe"
 )
@@ -26,13 +27,15 @@ func (c *Config) expand() problem.List {
 		taken[r.Robot] = element("ros", i)
 	}
 	owners := serverOwners{}
+	var foreign []foreignBase
 	for i, p := range c.Players {
 		if p.CFG == "" {
 			all = append(all, p)
 			continue
 		}
 		key := element("player", i) + ".cfg"
-		players, wrong := c.readCFG(element("player", i), p)
+		players, required, wrong := c.readCFG(element("player", i), p)
+		foreign = append(foreign, required...)
 		problems = append(problems, wrong...)
 		if shared, earlier := owners.claim(c.Players, i, players); shared != "" {
 			problems = append(problems, c.source.problem(element("player", i)+".address", fmt.Sprintf(
@@ -56,11 +59,11 @@ func (c *Config) expand() problem.List {
 		all = append(all, players...)
 	}
 	c.Players = all
-	return problems
+	return append(problems, warnOfForeignBases(foreign, all)...)
 }
 
-// readCFG returns a Player for each port of a Player configuration.
-func (c *Config) readCFG(key string, p Player) ([]Player, problem.List) {
+// readCFG returns a Player for each port of a Player configuration that has the base of a robot.
+func (c *Config) readCFG(key string, p Player) ([]Player, []foreignBase, problem.List) {
 	file, problems := playercfg.Load(playercfg.Config{Name: p.CFG, Open: func(name string) ([]byte, error) {
 		if p.Open != nil {
 			return p.Open(name)
@@ -68,48 +71,70 @@ func (c *Config) readCFG(key string, p Player) ([]Player, problem.List) {
 		return safefile.Read(name, maxFile)
 	}})
 	if file == nil {
-		return nil, problems
+		return nil, nil, problems
 	}
 	worldFile, _, _ := file.Worldfile()
 	world := instanceWorld(p, file)
 	served, err := locateInstance(file, p.Address)
 	if err != nil {
-		return nil, append(problems, c.source.problem(key+".address", err.Error()))
+		return nil, nil, append(problems, c.source.problem(key+".address", err.Error()))
 	}
 	var simulation *Simulation
 	if a, ok := file.Simulation(); ok {
 		simulation = &Simulation{served.address(a.Port), a.Index}
 	}
-	known := subscribe.Interfaces()
 	models := stageModels(file)
-	var players []Player
-	byPort := map[int]int{} // index in players
-	for _, r := range file.Robots() {
-		var devices []string
-		for _, d := range r.Devices {
-			if slices.Contains(known, d.Interface) {
-				devices = append(devices, d.String())
+	robots := slices.DeleteFunc(file.Robots(), func(r playercfg.Robot) bool { return !slices.ContainsFunc(r.Devices, isReadable) })
+	byPort := map[int]*Player{}
+	for _, r := range robots {
+		if byPort[r.Port] == nil {
+			byPort[r.Port] = &Player{
+				Address: served.address(r.Port), World: world, WorldFile: worldFile, Robots: map[string][]string{},
+				Simulation: simulation, OpenTimeout: p.OpenTimeout, Driving: p.Driving,
 			}
 		}
-		if len(devices) == 0 {
-			continue
-		}
-		at, ok := byPort[r.Port]
-		if !ok {
-			at = len(players)
-			byPort[r.Port] = at
-			players = append(players, Player{Address: served.address(r.Port), World: world, WorldFile: worldFile, Robots: map[string][]string{}, Simulation: simulation, OpenTimeout: p.OpenTimeout, Driving: p.Driving})
-		}
-		name := p.Prefix + r.Name
-		players[at].Robots[name] = devices
-		if model := cmp.Or(baseModel(r, models), r.Name); model != name {
-			if players[at].Settings == nil {
-				players[at].Settings = map[string]Robot{}
-			}
-			players[at].Settings[name] = Robot{Model: model}
+		byPort[r.Port].addRobot(p.Prefix+r.Name, r, cmp.Or(baseModel(r, models), r.Name))
+	}
+	for _, r := range robots {
+		borrowDevices(r, byPort, served)
+	}
+	return inGatewayOrder(byPort, file.Shares(), robots, p.Prefix), foreignBases(file, served.host), problems
+}
+
+// isReadable reports whether conditions know a device's interface.
+func isReadable(a playercfg.Address) bool {
+	return slices.Contains(subscribe.Interfaces(), a.Interface)
+}
+
+func (p *Player) addRobot(name string, r playercfg.Robot, model string) {
+	for _, a := range r.Devices {
+		if isReadable(a) {
+			p.Robots[name] = append(p.Robots[name], r.Alias(a).String())
 		}
 	}
-	return players, problems
+	if model == name {
+		return
+	}
+	if p.Settings == nil {
+		p.Settings = map[string]Robot{}
+	}
+	p.Settings[name] = Robot{Model: model}
+}
+
+// borrowDevices moves the devices that a robot has on other ports to the Player of its own port.
+func borrowDevices(r playercfg.Robot, byPort map[int]*Player, served instance) {
+	for _, a := range r.Devices {
+		interf, isKnown := a.Code()
+		if a.Port == r.Port || !isKnown {
+			continue
+		}
+		device := joined.Device{Interf: interf, Index: a.Index}
+		home := byPort[r.Port]
+		home.Ports.Borrowed = append(home.Ports.Borrowed, joined.Borrowed{Address: served.address(a.Port), Device: device, Alias: r.Alias(a).Index})
+		if lender := byPort[a.Port]; lender != nil {
+			lender.Ports.Lent = append(lender.Ports.Lent, device)
+		}
+	}
 }
 
 // stageModels returns the model behind each position device that Stage provides.
@@ -130,8 +155,9 @@ func stageModels(file *playercfg.File) map[playercfg.Address]string {
 func baseModel(r playercfg.Robot, models map[playercfg.Address]string) (model string) {
 	var lowest uint16
 	for _, a := range r.Devices {
-		if models[a] != "" && (model == "" || a.Index < lowest) {
-			model, lowest = models[a], a.Index
+		if index := r.Alias(a).Index; models[a] != "" && (model == "" || index < lowest) {
+			model = models[a]
+			lowest = index
 		}
 	}
 	return model

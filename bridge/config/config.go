@@ -3,6 +3,8 @@
 // hold for what comes from flags. See DESIGN.md.
 package config
 
+import "callboard/player/joined"
+
 // Config is a broker's configuration, complete after Load or Complete. Paths
 // are absolute or relative to the working directory.
 type Config struct {
@@ -99,6 +101,10 @@ type Player struct {
 	// Simulation is the device by which the robots' simulation is asked and told,
 	// as the CFG says; nil: it says none.
 	Simulation *Simulation `json:"simulation,omitempty"`
+	// Ports has the devices that the CFG serves on another port than their robot's base.
+	Ports joined.Ports `json:"ports,omitzero"`
+	// GatewaySlots has a robot's name for each of its gateway ports, or "" for one that stays unused; nil: Names.
+	GatewaySlots []string `json:"-"`
 	// OpenTimeout is how long a device may take to open, in s; 0 means 60 s.
 	OpenTimeout float64 `json:"open_timeout,omitempty"`
 	// Settings are those of its robots, by name. Config.Settings adds the

@@ -84,5 +84,8 @@ func (p *Player) Check() error {
 	if p.Simulation != nil {
 		k.say("player.simulation", addressProblem(p.Simulation.Address, false))
 	}
+	for _, address := range p.Ports.Addresses() {
+		k.say("player.ports", addressProblem(address, false))
+	}
 	return k.problems.Err()
 }

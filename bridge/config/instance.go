@@ -92,6 +92,10 @@ func instanceWorld(p Player, file *playercfg.File) string {
 	return p.Prefix + strings.TrimSuffix(name, filepath.Ext(name))
 }
 
+func canonicalAddress(address string) string {
+	return strings.Replace(strings.ToLower(address), localhost+":", "127.0.0.1:", 1)
+}
+
 // serverOwners maps each Player server to the index of the first [[player]] whose cfg uses it.
 type serverOwners map[string]int
 
@@ -99,12 +103,12 @@ type serverOwners map[string]int
 // prefix uses, or "". Files with the same prefix may describe different robots of one server.
 func (o serverOwners) claim(tables []Player, table int, servers []Player) (shared string, earlier int) {
 	for _, server := range servers {
-		addresses := []string{server.Address}
+		addresses := append([]string{server.Address}, server.Ports.Addresses()...)
 		if server.Simulation != nil {
 			addresses = append(addresses, server.Simulation.Address)
 		}
 		for _, address := range addresses {
-			canonical := strings.Replace(strings.ToLower(address), localhost+":", "127.0.0.1:", 1)
+			canonical := canonicalAddress(address)
 			owner, used := o[canonical]
 			if !used {
 				o[canonical] = table

@@ -385,10 +385,7 @@ func (k *checks) gateway(address string) {
 	if host != "" && !isLoopback(host) {
 		k.warn("gateway.listen", fmt.Sprintf("%q can be reached from other machines, and Player's protocol has no authentication: anyone can drive the robots; expected a loopback address", address))
 	}
-	robots := 0
-	for _, p := range k.c.Players {
-		robots += len(p.Names())
-	}
+	robots := len(k.c.GatewaySlots())
 	first, _ := strconv.Atoi(text)
 	if first == 0 || robots < 2 || robots > MaxGatewayPorts {
 		return

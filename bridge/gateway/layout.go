@@ -17,6 +17,7 @@ type layout struct {
 
 // AssignPorts returns each robot's offset from the first port. Robots in previous keep
 // theirs. A new robot gets its position in names, or the next offset that is free.
+// A name that is "" only fills a position.
 func AssignPorts(names []string, previous map[string]int) map[string]int {
 	offsets, taken := map[string]int{}, map[int]bool{}
 	for _, name := range names {
@@ -25,7 +26,7 @@ func AssignPorts(names []string, previous map[string]int) map[string]int {
 		}
 	}
 	for offset, name := range names {
-		if _, ok := offsets[name]; ok {
+		if _, ok := offsets[name]; ok || name == "" {
 			continue
 		}
 		for taken[offset] {

@@ -27,6 +27,7 @@ import (
 	"callboard/bridge/node/internal/standing"
 	"callboard/bridge/node/internal/stored"
 	"callboard/bridge/node/internal/warnings"
+	"callboard/bridge/node/internal/worlds"
 	"callboard/bridge/overlay"
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots"
@@ -119,6 +120,7 @@ type Node struct {
 	sets         *sets.Sets
 	hosting      hostapi.Service
 	members      *membership.Roll
+	worlds       *worlds.Exchange
 	commands     *commands.Router
 	arguments    argumentClaims
 	backpressure backpressure
@@ -246,6 +248,7 @@ func (n *Node) Run(ctx context.Context) error {
 	fetching.LocalTime = n.commands.Clocks.LocalTime
 	n.running.Go(func() { fetching.Run(beside) })
 	n.running.Go(func() { n.warner.Run(beside) })
+	n.running.Go(func() { n.worlds.Run(beside) })
 	n.running.Go(func() { n.hosting.Run(beside, n.restored) })
 	n.running.Go(func() { n.blindness.Run(beside, n.supplies) })
 	n.running.Go(func() { n.commands.Clocks.Run(beside) })

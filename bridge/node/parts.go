@@ -12,6 +12,7 @@ import (
 	"callboard/bridge/node/internal/queue"
 	"callboard/bridge/node/internal/standing"
 	"callboard/bridge/node/internal/warnings"
+	"callboard/bridge/node/internal/worlds"
 	"callboard/bridge/overlay"
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots"
@@ -55,6 +56,7 @@ func (n *Node) addRobotParts() {
 	n.members = membership.New(membership.Config{
 		Network: n.peers, Local: n.hosting, StoreLater: n.storeLater, FindsRobots: c.FindsRobots, FindsNeighbours: c.FindsNeighbours,
 	})
+	n.worlds = worlds.New(n.peers)
 	n.supplies = &blindness.Supplies{Network: n.peers, IdentifySkipped: n.identifySkipped}
 	n.supplies.Register()
 	handlePublishing(n.peers, n.hosting)
@@ -74,6 +76,7 @@ func (n *Node) Attach(r *robots.Robots, l Links) {
 	}
 	n.peers.IsLocal = r.Reads
 	n.warner.Robots = r
+	n.worlds.Attach(robots.AtlasOf(r))
 	n.lists.Robots = r
 	n.supplies.Robots = r
 	n.commands.Robots = r

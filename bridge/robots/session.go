@@ -127,7 +127,7 @@ func (s *session) isDormant(a player.Addr) bool {
 
 func newSession(owner *Robots, server Server) (*session, error) {
 	s := &session{owner: owner, server: server, upped: make(chan struct{}, 1), ending: make(chan struct{})}
-	s.configured = ledger.Server{Address: server.Address, Fleet: server.Turn != 0, Layout: layoutOf(server)}
+	s.configured = ledger.Server{Address: server.Address, Fleet: server.Turn != 0, Layout: layoutOf(server), Borrowed: server.Ports.Borrowed}
 	s.commanded = pilot.Server{Address: server.Address, IsUp: s.stands.isOpen, Outcomes: &s.outcomes}
 	for _, r := range s.configured.Layout.Robots {
 		s.addRobot(r.Name, r.Patterns)
@@ -136,6 +136,7 @@ func newSession(owner *Robots, server Server) (*session, error) {
 	connection := client.Config{
 		Address: server.Address,
 		Dial:    s.dial,
+		Ports:   server.Ports,
 		Jitter:  server.Jitter,
 		Open: func(a player.Addr) bool {
 			return s.robotOf(a) != nil && a.Interf != player.InterfaceTopic || a.Interf == player.InterfaceMap
@@ -414,6 +415,7 @@ func (s *session) Overflow(lost uint64) {
 
 // Down ends the session; the client connects again by itself.
 func (s *session) Down(err error) {
+	s.owner.atlas.Disconnected(s.server.Address)
 	s.testing.Lock()
 	defer s.testing.Unlock()
 	s.resetDevices(false)

@@ -39,5 +39,8 @@ func (r *Robots) followAtlas() {
 	}
 }
 
+// AtlasOf returns the atlas of the robots' simulations.
+func AtlasOf(r *Robots) *simulations.Atlas { return r.atlas }
+
 // ReviewWorlds follows a change of Config.HasOtherBrokers.
 func (r *Robots) ReviewWorlds() { r.atlas.Review() }

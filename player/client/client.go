@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -11,6 +12,7 @@ import (
 	"time"
 
 	"callboard/player"
+	"callboard/player/joined"
 )
 
 // Client keeps a session with one Player server.
@@ -87,7 +89,7 @@ const portHint = "does Player run at this port? Its default is 6665"
 // once runs one session and returns how long it stood.
 func (c *Client) once(ctx context.Context) (time.Duration, error) {
 	dialing, cancel := context.WithTimeout(ctx, c.cfg.ConnectTimeout)
-	conn, err := c.cfg.Dial(dialing, c.cfg.Address)
+	conn, err := c.dial(dialing)
 	cancel()
 	if err != nil {
 		c.counters.failedDials.Add(1)
@@ -108,6 +110,21 @@ func (c *Client) once(ctx context.Context) (time.Duration, error) {
 		return 0, err
 	}
 	return max(time.Since(s.upAt), 1), err
+}
+
+func (c *Client) dial(ctx context.Context) (net.Conn, error) {
+	if c.cfg.Ports.IsZero() {
+		return c.cfg.Dial(ctx, c.cfg.Address)
+	}
+	return joined.Dial(ctx, c.cfg.Dial, c.cfg.Address, c.cfg.Ports)
+}
+
+// homeSocket returns the connection to Config.Address itself.
+func homeSocket(conn net.Conn) net.Conn {
+	if several, ok := conn.(*joined.Conn); ok {
+		return several.Home()
+	}
+	return conn
 }
 
 // setSession makes to the session that requests go to, if from was, or if

@@ -13,6 +13,7 @@ import (
 
 	"callboard/player"
 	"callboard/player/iface"
+	"callboard/player/joined"
 )
 
 // Config says which server to talk to, and how.
@@ -20,6 +21,8 @@ type Config struct {
 	Address string // host:port of the server; needed
 	// Dial connects to Address. Default: TCP.
 	Dial func(ctx context.Context, address string) (net.Conn, error)
+	// Ports adds devices of other ports of the same process. It needs player.Push. Default: none.
+	Ports joined.Ports
 	// Mode is player.Push or player.Pull. Default: player.Push. Pull tells when
 	// the server drops readings, but each request for a round makes a headless
 	// Stage step its world: simulated time runs as fast as one reads (DESIGN.md).
@@ -197,6 +200,9 @@ func (c Config) withDefaults() (Config, error) {
 	}
 	if c.Mode != player.Pull && c.Mode != player.Push {
 		return c, fmt.Errorf("client: Mode is %d, expected %d (push) or %d (pull)", c.Mode, player.Push, player.Pull)
+	}
+	if c.Mode == player.Pull && !c.Ports.IsZero() {
+		return c, fmt.Errorf("client: %s has devices on several ports, expected mode %d (push)", c.Address, player.Push)
 	}
 	for _, t := range []struct {
 		name  string

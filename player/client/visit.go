@@ -38,7 +38,7 @@ type Reply struct {
 // PassAside is Pass for a request, over a connection of its own, and waits for the reply. On the
 // session's connection, that would queue after readings that wait for Config.Room.
 func (c *Client) PassAside(ctx context.Context, h player.Header, body []byte) (reply Reply, err error) {
-	err = Visit(ctx, Config{Address: c.cfg.Address, Dial: c.cfg.Dial}, func(aside *Client) error {
+	err = Visit(ctx, Config{Address: c.cfg.Address, Dial: c.cfg.Dial, Ports: c.cfg.Ports}, func(aside *Client) error {
 		answered := make(chan error, 1)
 		err := aside.Pass(h, body, func(h player.Header, body []byte, err error) {
 			reply = Reply{Header: h, Body: slices.Clone(body)}

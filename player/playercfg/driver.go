@@ -183,6 +183,19 @@ func (f *File) Worldfile() (name string, pos problem.Place, ok bool) {
 	return "", problem.Place{}, false
 }
 
+// Simulation returns the device by which the server's simulation is asked and
+// told, the first if there are several; false: there is none on a known port.
+func (f *File) Simulation() (Address, bool) {
+	for _, d := range f.Drivers {
+		for _, a := range d.Provides {
+			if a.Interface == "simulation" && a.Port != 0 {
+				return a, true
+			}
+		}
+	}
+	return Address{}, false
+}
+
 // robotOf returns the robot that a Stage model belongs to: the name up to the
 // first ".".
 func robotOf(model string) string {

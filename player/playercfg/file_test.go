@@ -126,7 +126,7 @@ func robots(f *playercfg.File) []string {
 	for _, r := range f.Robots() {
 		line := r.Name + " " + r.Address("h") + ":"
 		for _, d := range r.Devices {
-			line += " " + d.String()
+			line += " " + r.Alias(d).String()
 		}
 		out = append(out, line)
 	}
@@ -143,7 +143,7 @@ func TestRobots(t *testing.T) {
 driver ( name "stage" provides ["6666:position2d:0" "6666:ranger:0"] model "r0" )
 driver ( name "stage" provides ["6667:position2d:0"] model "r1" )
 driver ( name "rangertolaser" requires "6666:ranger:0" provides ["6666:laser:0" "7777:laser:0"] )`,
-			[]string{"r0 h:6666: position2d:0 ranger:0 laser:0", "r1 h:6667: position2d:0", "port-7777 h:7777: laser:0"}},
+			[]string{"r0 h:6666: position2d:0 ranger:0 laser:0 laser:1", "r1 h:6667: position2d:0"}},
 		{"one port", stage + `
 driver ( name "stage" provides ["position2d:0" "ranger:0"] model "r0" )
 driver ( name "stage" provides ["position2d:1" "ranger:1"] model "r1" )
@@ -167,7 +167,7 @@ driver ( name "readlog" filename "x.log" provides ["7001:log:0"] )`,
 			[]string{"port-6665 h:6665: position2d:0 sonar:0", "port-7000 h:7000: laser:0"}},
 		{"a robot on two ports", stage + `
 driver ( name "stage" provides ["6666:position2d:0" "6667:ranger:0"] model "r0" )`,
-			[]string{"r0 h:6666: position2d:0", "r0-6667 h:6667: ranger:0"}},
+			[]string{"r0 h:6666: position2d:0 ranger:0"}},
 	} {
 		f, problems := load(t, test.text)
 		if f == nil {

@@ -1,153 +1,168 @@
 package playercfg
 
 import (
+	"cmp"
 	"net"
 	"slices"
 	"strconv"
 )
 
-// Robot is a robot that the configuration serves: the devices of one Stage
-// model with its children, and what drivers make of them; without Stage, the
-// devices of one port.
+const baseInterface = "position2d"
+
+// Robot is a robot that the configuration serves: the devices of one Stage model with its
+// children, or else of one port, and what drivers make of them on any port.
 type Robot struct {
-	Name    string // the model's up to the first ".", or "port-6665"
-	Port    int    // TCP
-	Devices []Address
+	Name    string    // the model's up to the first ".", or "port-6665"
+	Port    int       // TCP, of its base or else of its first device
+	Devices []Address // as the file provides them
+
+	indexes map[device]uint16 // of the devices on other ports
 }
 
 // Address returns host:port, to dial the robot's server.
 func (r Robot) Address(host string) string { return net.JoinHostPort(host, strconv.Itoa(r.Port)) }
 
-// world are the interfaces that belong to no robot: a server has one for all.
-var world = []string{"simulation", "map", "vectormap", "log"}
-
-// Simulation returns the device by which the server's simulation is asked and
-// told, the first if there are several; false: there is none on a known port.
-func (f *File) Simulation() (Address, bool) {
-	for _, d := range f.Drivers {
-		for _, a := range d.Provides {
-			if a.Interface == "simulation" && a.Port != 0 {
-				return a, true
-			}
-		}
+// Alias returns the address that one of the robot's devices has for conditions, commands and
+// recordings. It is on the robot's port. A device of another port keeps its index if that is above
+// those of its interface there, and else gets the next one, so that it never becomes the base.
+func (r Robot) Alias(a Address) Address {
+	if a.Port != r.Port {
+		a.Index = r.indexes[of(a)]
+		a.Port = r.Port
 	}
-	return Address{}, false
+	return a
 }
 
-// Robots returns the robots in the order of the file. A device that a driver
-// makes of others (a laser of a ranger) belongs to the robot whose devices it
-// requires, else to the one robot on its port. Ports whose devices belong to
-// no Stage model are robots of their own; devices on port 0, which nobody
-// knows before the server runs, are left out.
+// Robots returns the robots in the order of their first shares. Each command groups devices by it.
 func (f *File) Robots() []Robot {
-	b := &robots{byName: map[string]int{}, owner: map[device]int{}}
-	for _, d := range f.Drivers {
-		if name := robotOf(d.Text("model", 0, "")); d.Name == "stage" && name != "" {
-			for _, a := range d.Provides {
-				b.give(b.robot(name, a.Port), a)
-			}
+	shares := f.Shares()
+	g := newGrouping(f.Drivers, shares)
+	var all []Robot
+	numbers := map[string]int{}
+	for _, s := range shares {
+		if _, isKnown := numbers[s.robot()]; !isKnown {
+			numbers[s.robot()] = len(all)
+			all = append(all, Robot{Name: s.robot(), Port: cmp.Or(g.basePorts[s.robot()], s.Port)})
 		}
 	}
-	// Drivers may stand before those that they require: again until none finds
-	// its robot.
-	for range maxDepth {
-		given := false
-		for _, d := range f.Drivers {
-			if i := b.requiredBy(d); i >= 0 && b.giveAll(d, i) {
-				given = true
+	for _, s := range shares {
+		for _, a := range s.Devices {
+			r := &all[numbers[g.owners[of(a)]]]
+			r.Devices = append(r.Devices, a)
+		}
+	}
+	all = slices.DeleteFunc(all, func(r Robot) bool { return len(r.Devices) == 0 && !g.isWhole(r.Name) })
+	f.assignAliases(all)
+	return all
+}
+
+// robot returns the robot that has the share's devices, unless their drivers require another's.
+func (s Share) robot() string { return cmp.Or(s.model, s.Name) }
+
+// grouping finds the robot of each device.
+type grouping struct {
+	owners    map[device]string
+	basePorts map[string]int // by robot: the port of its first base that no driver makes of another
+	isModel   map[string]bool
+}
+
+func newGrouping(drivers []*Driver, shares []Share) *grouping {
+	g := &grouping{owners: map[device]string{}, basePorts: map[string]int{}, isModel: map[string]bool{}}
+	for _, s := range shares {
+		g.isModel[s.robot()] = s.model != ""
+		for _, a := range s.Devices {
+			g.owners[of(a)] = s.robot()
+		}
+	}
+	for _, d := range drivers {
+		if len(g.requiredRobots(d, isBase)) == 0 {
+			g.noteBases(d)
+		}
+	}
+	for range maxDepth { // a driver may precede those that it requires
+		hasMoved := false
+		for _, d := range drivers {
+			if d.Name != "stage" && g.followRequired(d) {
+				hasMoved = true
 			}
 		}
-		if !given {
+		if !hasMoved {
 			break
 		}
 	}
-	only := b.onlyOn()
-	for _, d := range f.Drivers {
-		for _, a := range d.Provides {
-			if _, owned := b.owner[of(a)]; owned || a.Port == 0 || slices.Contains(world, a.Interface) {
-				continue
-			}
-			i, ok := only[a.Port]
-			if !ok || i < 0 {
-				i = b.robot("port-"+strconv.Itoa(a.Port), a.Port)
-			}
-			b.give(i, a)
+	return g
+}
+
+func isBase(a Address) bool { return a.Interface == baseInterface }
+
+func (g *grouping) noteBases(d *Driver) {
+	for _, a := range d.Provides {
+		if robot := g.owners[of(a)]; robot != "" && isBase(a) {
+			g.basePorts[robot] = cmp.Or(g.basePorts[robot], a.Port)
 		}
 	}
-	return b.all
 }
 
-// device is an address without what does not tell devices apart.
-type device struct {
-	port  int
-	name  string
-	index uint16
-}
+// isWhole reports whether a robot is more than the rest of a port.
+func (g *grouping) isWhole(robot string) bool { return g.isModel[robot] || g.basePorts[robot] != 0 }
 
-func of(a Address) device { return device{a.Port, a.Interface, a.Index} }
-
-// robots is the robots found so far.
-type robots struct {
-	all    []Robot
-	byName map[string]int
-	owner  map[device]int // the robot's number
-}
-
-// robot returns the number of a robot; one on several ports is several, told
-// apart by port.
-func (b *robots) robot(name string, port int) int {
-	i, ok := b.byName[name]
-	if ok && b.all[i].Port != port {
-		name += "-" + strconv.Itoa(port)
-		i, ok = b.byName[name]
+// requiredRobots returns the owners of some of the devices that a driver requires, each once.
+func (g *grouping) requiredRobots(d *Driver, counts func(Address) bool) (robots []string) {
+	for _, a := range d.Requires {
+		robot := g.owners[of(a)]
+		if robot != "" && a.Local() && counts(a) && !slices.Contains(robots, robot) {
+			robots = append(robots, robot)
+		}
 	}
-	if !ok {
-		i = len(b.all)
-		b.byName[name] = i
-		b.all = append(b.all, Robot{Name: name, Port: port})
-	}
-	return i
+	return robots
 }
 
-// give gives a device to a robot, once.
-func (b *robots) give(i int, a Address) bool {
-	if _, owned := b.owner[of(a)]; owned || a.Port == 0 || slices.Contains(world, a.Interface) {
+// followRequired gives a driver's devices to the one robot whose base it requires. Without such a
+// base, its sensors decide about those devices that no whole robot has. It reports any change.
+func (g *grouping) followRequired(d *Driver) (hasMoved bool) {
+	robots := g.requiredRobots(d, isBase)
+	requiresBase := len(robots) > 0
+	if !requiresBase {
+		robots = g.requiredRobots(d, func(a Address) bool { return g.isWhole(g.owners[of(a)]) })
+	}
+	if len(robots) != 1 {
 		return false
 	}
-	b.owner[of(a)] = i
-	b.all[i].Devices = append(b.all[i].Devices, a)
-	return true
-}
-
-// giveAll gives a robot what a driver provides on its port.
-func (b *robots) giveAll(d *Driver, i int) bool {
-	given := false
 	for _, a := range d.Provides {
-		if a.Port == b.all[i].Port && b.give(i, a) {
-			given = true
+		owner := g.owners[of(a)]
+		if owner == "" || owner == robots[0] || !requiresBase && g.isWhole(owner) {
+			continue
 		}
+		g.owners[of(a)] = robots[0]
+		hasMoved = true
 	}
-	return given
+	return hasMoved
 }
 
-// requiredBy returns the robot whose device a driver requires first, or -1.
-func (b *robots) requiredBy(d *Driver) int {
-	for _, a := range d.Requires {
-		if i, ok := b.owner[of(a)]; ok && a.Local() {
-			return i
+// assignAliases gives the devices on other ports their indexes; see Robot.Alias.
+func (f *File) assignAliases(all []Robot) {
+	type portInterface struct {
+		port int
+		name string
+	}
+	next := map[portInterface]int{}
+	for _, d := range f.Drivers {
+		for _, a := range d.Provides {
+			at := portInterface{a.Port, a.Interface}
+			next[at] = max(next[at], int(a.Index)+1)
 		}
 	}
-	return -1
-}
-
-// onlyOn returns the only robot of each port, -1 where there are several.
-func (b *robots) onlyOn() map[int]int {
-	only := map[int]int{}
-	for i, r := range b.all {
-		if _, ok := only[r.Port]; ok {
-			i = -1
+	for i := range all {
+		r := &all[i]
+		r.indexes = map[device]uint16{}
+		for _, a := range r.Devices {
+			if a.Port == r.Port {
+				continue
+			}
+			at := portInterface{r.Port, a.Interface}
+			index := max(next[at], int(a.Index))
+			r.indexes[of(a)] = uint16(index)
+			next[at] = index + 1
 		}
-		only[r.Port] = i
 	}
-	return only
 }

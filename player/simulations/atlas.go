@@ -38,6 +38,10 @@ type Config struct {
 	Servers func() []Server
 	// IsShared reports whether other brokers may read ports of the same simulations. Default: none does.
 	IsShared func() bool
+	// IsPooled says that the broker may read any simulation for a pool, whose robots stay in their world.
+	IsPooled bool
+	// IsPaired says that it has a standby, which hears no other broker and so cannot follow them.
+	IsPaired bool
 	// Changed is called after a survey has changed a World. Default: nobody is notified.
 	Changed func()
 	Logger  *slog.Logger
@@ -50,12 +54,17 @@ type Atlas struct {
 	ended  chan struct{}
 	warned map[string]bool // of Run
 
+	network Network
+
 	mu           sync.Mutex
 	places       places          // immutable
 	wasConnected map[string]bool // by address, as are the next two
 	wasTried     map[string]bool // by a survey
 	isOther      map[string]bool // it is no simulator
 	nextSurvey   chan struct{}   // closed when the survey that begins next has ended
+
+	witnesses map[string]*witness  // by address: the simulated servers that were surveyed since they last disconnected
+	heard     map[string]Statement // by broker: the latest that it has sent
 }
 
 // New returns an atlas in which all servers are in the world "".
@@ -69,6 +78,8 @@ func New(c Config) *Atlas {
 		wasTried:     map[string]bool{},
 		isOther:      map[string]bool{},
 		nextSurvey:   make(chan struct{}),
+		witnesses:    map[string]*witness{},
+		heard:        map[string]Statement{},
 	}
 }
 
@@ -86,20 +97,21 @@ func (a *Atlas) Locate(address string) error {
 	if !slices.ContainsFunc(servers, func(s Server) bool { return s.Address == address }) {
 		return nil
 	}
+	isAlone := len(servers) == 1 && !a.isShared()
 	a.mu.Lock()
 	a.wasConnected[address] = true
 	delete(a.wasTried, address)
-	if len(servers) == 1 && !a.isKnown(address) { // it keeps its world if a reload adds others
+	if isAlone && !a.isKnown(address) { // it keeps its world if a reload adds others
 		a.places = a.places.after([]group{{{address: address}}})
 	}
 	isKnown := a.isKnown(address)
 	surveyed := a.nextSurvey
 	a.mu.Unlock()
-	if len(servers) == 1 {
+	if isAlone {
 		return nil
 	}
 	a.Review()
-	if isKnown || a.isShared() {
+	if isKnown {
 		return nil
 	}
 	select {
@@ -158,29 +170,40 @@ func (a *Atlas) update(ctx context.Context) (isSettled bool) {
 	defer close(surveyed)
 
 	groups, others := survey(ctx, servers, wasConnected)
-	isShared := a.isShared()
-	if isShared && len(groups) > 1 {
-		groups = []group{slices.Concat(groups...)}
-		a.warn(groups[0], "these Player servers belong to different simulations, but stay in one world because other brokers may read the same simulations")
-	}
-	next := before.after(groups)
-	if isShared {
-		for address, known := range next {
-			next[address] = place{rank: known.rank}
-		}
+	a.noteWitnesses(groups)
+	var next places
+	if a.isShared() {
+		next, isSettled = a.placeInNetwork(ctx, before, groups)
+	} else {
+		next, isSettled = a.placeAlone(before, groups)
 	}
 	for _, address := range others {
 		delete(next, address)
 	}
-	isSettled = a.publish(next, others, servers)
+	areAllKnown := a.publish(next, others, servers)
+	a.reportChanges(before, next)
+	return isSettled && areAllKnown
+}
+
+func (a *Atlas) noteWitnesses(groups []group) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	for _, w := range slices.Concat(groups...) {
+		a.witnesses[w.address] = w
+	}
+}
+
+// placeAlone returns the places that follow from a survey, and reports whether it has left no doubt.
+func (a *Atlas) placeAlone(before places, groups []group) (next places, isSettled bool) {
+	next = before.after(groups)
+	isSettled = true
 	for _, g := range groups {
-		if !isShared && g.isDoubtful() && len(next.worldsOf(g)) < g.simulationDevices() {
+		if g.isDoubtful() && len(next.worldsOf(g)) < g.simulationDevices() {
 			a.warn(g, "these Player servers may belong to different simulations, but stay in one world while their clocks agree")
 			isSettled = false
 		}
 	}
-	a.reportChanges(before, next)
-	return isSettled
+	return next, isSettled
 }
 
 // chooseServers returns those that may be simulators. One that has never been connected is tried only
@@ -231,10 +254,10 @@ func (a *Atlas) reportChanges(before, next places) {
 }
 
 // warn logs a message once for a group.
-func (a *Atlas) warn(g group, message string) {
+func (a *Atlas) warn(g group, message string, attributes ...any) {
 	players := strings.Join(g.addresses(), " ")
 	if !a.warned[message+players] {
 		a.warned[message+players] = true
-		a.config.Logger.Warn(message, "players", players, "hint", "set world in each [[player]] table, or use --player-cfg NAME=FILE@PORT")
+		a.config.Logger.With(attributes...).Warn(message, "players", players, "hint", "set world in each [[player]] table, or use --player-cfg NAME=FILE@PORT")
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"time"
 
 	"callboard/internal/sorting"
 )
@@ -13,7 +14,13 @@ import (
 // place is the world of a simulated server.
 type place struct {
 	world string
-	rank  int // servers that were placed earlier have a lower one
+	rank  int   // servers that were placed earlier have a lower one
+	since int64 // µs, Unix: when it was first placed; it ranks servers across brokers
+}
+
+func (p place) in(world string) place {
+	p.world = world
+	return p
 }
 
 // places are those of the servers that a survey has reached, by address.
@@ -64,13 +71,30 @@ func (p places) after(groups []group) places {
 		for _, w := range g {
 			known, wasPlaced := p[w.address]
 			if !wasPlaced {
-				known.rank = len(next)
+				known = next.newcomer()
 			}
 			if !wasPlaced || !staysApart {
 				known.world = world
 			}
 			next[w.address] = known
 			isTaken[known.world] = true
+		}
+	}
+	return next
+}
+
+// newcomer returns the place of a server that is junior to all others.
+func (p places) newcomer() place {
+	return place{rank: len(p), since: time.Now().UnixMicro() + int64(len(p))}
+}
+
+// withNewcomers returns a copy in which the servers without a place are in the world "".
+func (p places) withNewcomers(servers group) places {
+	next := places{}
+	maps.Copy(next, p)
+	for _, w := range servers {
+		if _, wasPlaced := p[w.address]; !wasPlaced {
+			next[w.address] = next.newcomer()
 		}
 	}
 	return next

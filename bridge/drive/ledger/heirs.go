@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"callboard/bridge/robots/layout"
+	"callboard/player"
 )
 
 // heirs are the robots that can inherit stops or holds.
@@ -12,11 +13,21 @@ type heirs struct {
 	byAddress map[string][]*Server
 	byBridge  map[string][]*Server // those whose address is "BRIDGE#NAME"
 	byName    map[string]Robot
-	digests   map[*Server]string // of the layouts that ofHold has compared
+	borrowers map[string][]borrower // by the address of the device
+	digests   map[*Server]string    // of the layouts that ofHold has compared
+}
+
+// borrower is a robot, and a device that it has on another port than its server's.
+type borrower struct {
+	robot  Robot
+	device player.Addr
 }
 
 func newHeirs() heirs {
-	return heirs{byAddress: map[string][]*Server{}, byBridge: map[string][]*Server{}, byName: map[string]Robot{}, digests: map[*Server]string{}}
+	return heirs{
+		byAddress: map[string][]*Server{}, byBridge: map[string][]*Server{}, byName: map[string]Robot{},
+		borrowers: map[string][]borrower{}, digests: map[*Server]string{},
+	}
 }
 
 func (h heirs) add(s *Server) {
@@ -27,6 +38,21 @@ func (h heirs) add(s *Server) {
 	for _, r := range s.robots() {
 		h.byName[r.name()] = r
 	}
+	for _, b := range s.Borrowed {
+		if index, ok := s.Layout.Stopper(b.AtHome().Addr()); ok {
+			h.borrowers[b.Address] = append(h.borrowers[b.Address], borrower{Robot{s, index}, b.Addr()})
+		}
+	}
+}
+
+// borrowersOf returns the robots that borrow a device at an address which matches the patterns, each once.
+func (h heirs) borrowersOf(address, patterns string) (robots []Robot) {
+	for _, b := range h.borrowers[address] {
+		if layout.Wanted(strings.Fields(patterns), b.device) && !slices.Contains(robots, b.robot) {
+			robots = append(robots, b.robot)
+		}
+	}
+	return robots
 }
 
 // ofStop returns the robots that must send a stop. sure is false if they may not have the device.
@@ -36,6 +62,7 @@ func (h heirs) ofStop(stop Stop) (robots []Robot, sure bool) {
 	if !known && named && (stop.Address == "" || stop.Address == namesake.Server.Address) {
 		return []Robot{namesake}, true
 	}
+	robots = h.borrowersOf(stop.Address, stop.Device)
 	for _, s := range h.byAddress[stop.Address] {
 		if !known { // any device of the server
 			robots = append(robots, s.robots()...)
@@ -56,6 +83,8 @@ func (h heirs) ofHold(hold Place) (robots []Robot, inDoubt bool) {
 	if named && namesake.Server.Address == hold.Address && h.digest(namesake.Server) == hold.Layout {
 		return []Robot{namesake}, false
 	}
+	borrowers := h.borrowersOf(hold.Address, hold.Devices)
+	robots = slices.Clone(borrowers)
 	for _, s := range h.serversAt(hold.Address) {
 		for _, index := range s.Layout.Stoppers(strings.Fields(hold.Devices)) {
 			robots = append(robots, Robot{s, index})
@@ -64,7 +93,9 @@ func (h heirs) ofHold(hold Place) (robots []Robot, inDoubt bool) {
 	if named && !slices.Contains(robots, namesake) {
 		return append(robots, namesake), len(robots) > 0
 	}
-	hasNothingInCommon := func(r Robot) bool { return r.Server.Address != hold.Address && r.name() != hold.Robot }
+	hasNothingInCommon := func(r Robot) bool {
+		return r.Server.Address != hold.Address && r.name() != hold.Robot && !slices.Contains(borrowers, r)
+	}
 	return robots, slices.ContainsFunc(robots, hasNothingInCommon)
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"callboard/bridge/drive/holds"
 	"callboard/bridge/robots/layout"
+	"callboard/player/joined"
 )
 
 // StopStore durably records the stops that are owed. It must be safe for concurrent use.
@@ -44,6 +45,8 @@ type Server struct {
 	Address string // host:port
 	Fleet   bool   // another broker may read it next
 	Layout  layout.Layout
+	// Borrowed are the devices that its robots have on other ports.
+	Borrowed []joined.Borrowed
 }
 
 // Robot identifies a robot by its place in a server's layout.

@@ -17,6 +17,7 @@ import (
 	"callboard/player"
 	"callboard/player/client"
 	"callboard/player/iface"
+	"callboard/player/joined"
 )
 
 // Server is a Player server to record.
@@ -27,6 +28,8 @@ type Server struct {
 	Robots  map[string][]string
 	World   string   // the world they are in, "" if not known
 	Devices []string // patterns of those to record, as laser or ranger:*; none: all that have data
+	// Ports has its robots' devices on other ports; default: none.
+	Ports joined.Ports
 	// Settings are those of its robots, by name; default: none.
 	Settings map[string]config.Robot
 	// IsSimulated reports whether it serves a simulator, if its drivers do not show that; default: no.
@@ -61,7 +64,7 @@ type source struct {
 func newSource(r *Recorder, s Server) (*source, error) {
 	o := &source{recorder: r, server: s, redial: r.redials.Server(s.Address), reckoners: newReckoners(s, r.log)}
 	connection := client.Config{
-		Address: s.Address, Dial: s.Dial, Handler: o, Logger: r.log.With("player", s.Address),
+		Address: s.Address, Dial: s.Dial, Ports: s.Ports, Handler: o, Logger: r.log.With("player", s.Address),
 		Open: func(a player.Addr) bool { return o.owner(a) != "" }, Twin: o.named, Group: o.owner, OpenTimeout: s.OpenTimeout,
 		Wait: o.redial.Wait, Locate: r.atlas.Locate,
 	}

@@ -107,12 +107,9 @@ func (p *playerPlan) onPort(port simdriver.PlannedPort) cmdports.RobotPort {
 	}
 	out := cmdports.RobotPort{Devices: map[string][]string{}}
 	for _, r := range p.robots {
-		if r.Port != port.Port {
-			continue
-		}
 		var devices []string
 		for _, d := range r.Devices {
-			if served[d.String()] {
+			if d.Port == port.Port && served[d.String()] {
 				devices = append(devices, d.String())
 			}
 		}

@@ -48,6 +48,10 @@ func NewLayout(open playercfg.Open, file *playercfg.File, world *worldfile.World
 			continue
 		}
 		for _, address := range robot.Devices {
+			if address.Port != robot.Port {
+				l.Warnings = append(l.Warnings, fmt.Sprintf("%s: %s is not on the port of %s's base, so rules, measures and recordings leave it out", address.Pos, address, robot.Name))
+				continue
+			}
 			robotOf[address] = len(l.Robots)
 		}
 		l.Robots = append(l.Robots, robot.Name)

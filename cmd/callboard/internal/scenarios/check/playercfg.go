@@ -33,7 +33,10 @@ func (k *Checker) playerConfiguration(name string) {
 		}
 		devices := make([]string, len(r.Devices))
 		for i, d := range r.Devices {
-			devices[i] = d.String()
+			devices[i] = r.Alias(d).String()
+			if d.Port != r.Port {
+				devices[i] += fmt.Sprintf(" (%d:%s)", d.Port, d)
+			}
 		}
 		k.more(name, "%s on port %d: %s", r.Name, r.Port, strings.Join(devices, " "))
 	}
