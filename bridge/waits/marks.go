@@ -67,5 +67,5 @@ func (w *wait) awaitsFirstAnswer(now time.Time) bool {
 			return true
 		}
 	}
-	return slices.ContainsFunc(w.spec.Robots, func(name string) bool { return !protocol.IsPattern(name) && !w.cursor.HasRead[name] })
+	return false
 }

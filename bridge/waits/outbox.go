@@ -32,7 +32,7 @@ func (o outbox) Notify(n protocol.Notify, _ time.Time) {
 			return
 		}
 		o.marks.noteNotification(n.Source, time.Now())
-		isMark := n.Source != protocol.Corrections && slices.ContainsFunc(n.Subscriptions, o.isPastTimeout)
+		isMark := n.Source != protocol.Corrections && o.isPastTimeout(n)
 		if !isMark {
 			match := matchOf(n)
 			o.inbox.add(item{source: n.Source, seq: n.Seq, match: match, arrived: time.Now(), isLapse: o.blindness.noteState(match)})
@@ -51,8 +51,11 @@ func (o outbox) Notify(n protocol.Notify, _ time.Time) {
 	})
 }
 
-func (o outbox) isPastTimeout(m protocol.Matched) bool {
-	return m.ID == markerID || m.ID == deadlineID && o.mayHavePassed(time.Now())
+func (o outbox) isPastTimeout(n protocol.Notify) bool {
+	has := func(id string) bool {
+		return slices.ContainsFunc(n.Subscriptions, func(m protocol.Matched) bool { return m.ID == id })
+	}
+	return has(markerID) || has(deadlineID) && (n.Robot == o.cursor.Clock.Robot || o.mayHavePassed(time.Now()))
 }
 
 // noteMarker ends the wait once no source has earlier matches left. If one never answers, reviewTime ends it.
@@ -76,6 +79,9 @@ func (o outbox) noteTimer(source, robot string, hasRung bool) {
 		wake.Signal(o.hasTimer)
 	case clock.Robot != robot && !hasRung:
 		o.timed = append(o.timed, robot)
+		if len(o.timed) == 1 {
+			wake.Signal(o.hasTimer) // the clock's robot may have no time
+		}
 	}
 	if !hasRung || clock.Robot != robot {
 		return

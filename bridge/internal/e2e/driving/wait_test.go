@@ -576,8 +576,10 @@ func TestWaitEndsAfterTheMatchesOfEachSource(t *testing.T) {
 		atTwoSources(t, fmt.Sprint("a round trip that is longer than ", timeout), func(s *site, robots []string) {
 			s.robot.PressBumpers(true)
 			s.source.Cable.SetPath(s.edge.Cable, memnet.Path{Delay: 700 * time.Millisecond})
+			if robots[0] == "r1" {
+				s.Must(s.program.waitUntil(callboard.Wait{Condition: "bumper.any", Timeout: timeout}))
+			}
 			s.Must(s.program.waitUntil(callboard.Wait{Condition: "bumper.any", Robots: robots, Timeout: timeout}))
-			s.Must(s.program.waitUntil(callboard.Wait{Condition: "bumper.any", Timeout: timeout}))
 		})
 	}
 	atTwoSources(t, "another robot catches up on a backlog", func(s *site, robots []string) {
@@ -591,6 +593,12 @@ func TestWaitEndsAfterTheMatchesOfEachSource(t *testing.T) {
 		_, err := s.program.watch(callboard.Wait{Condition: "bumper.any", Robots: robots, Timeout: 4 * time.Second, AllowBlind: true})
 		s.Must(err)
 		wantNear(s.Rig, "the watch", time.Since(began).Seconds(), 4.2, 0.3)
+	})
+	atTwoSources(t, "an unknown robot", func(s *site, robots []string) {
+		began := time.Now()
+		_, err := s.program.watch(callboard.Wait{Condition: "bumper.any", Robots: []string{robots[0], "r9"}, Timeout: 200 * time.Millisecond})
+		s.Must(err)
+		wantNear(s.Rig, "the watch", time.Since(began).Seconds(), 0.25, 0.1)
 	})
 	atTwoSources(t, "a source that has crashed", func(s *site, robots []string) {
 		time.AfterFunc(2*time.Second, s.source.Cable.Crash)
@@ -620,6 +628,13 @@ func TestWaitAcceptsNoMatchFromAfterItsTimeout(t *testing.T) {
 			})
 		}
 	}
+	inSimulator(t, "a fast simulator beside a robot that reports only changes", simdriver.Config{Speed: 10}, "", func(p *program) {
+		p.rig.Must(p.Publish(p.rig.Context(), callboard.Reading{Robot: "door", Fields: map[string]any{"open": true}}))
+		p.read("s0", "time")
+		all, err := p.watch(callboard.Wait{Condition: "position.x < 99", Robots: []string{"door", "s0"}, Timeout: 2 * time.Second, AllowBlind: true})
+		p.rig.Must(err)
+		wantNear(p.rig, "the count of matches", float64(len(all)), 20, 2)
+	})
 	atTwoSources(t, "a late match of a robot that reports only changes", func(s *site, robots []string) {
 		door := start(s.Rig, callboard.Config{Client: "door"}, s.source)
 		report := func(isOpen bool) {
