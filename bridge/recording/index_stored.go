@@ -13,7 +13,7 @@ import (
 const indexMetadata = "callboard.index"
 
 // indexVersion rises with each change of an Index, or of the rules that make it. Any other version is ignored.
-const indexVersion = 3
+const indexVersion = 4
 
 // storedIndex is the Index of one MCAP file, taken alone.
 type storedIndex struct {

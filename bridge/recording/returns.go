@@ -43,12 +43,13 @@ func (p point) distanceTo(other point) float64 { return math.Hypot(p.x-other.x, 
 
 // baseTrack is a base in its latest epoch.
 type baseTrack struct {
-	epoch  epochOf
-	trial  uint32  // its own mark, which can change after that of its world
-	starts []point // the origin of its odometry, its first position, and those to which it has jumped
-	at     point
-	stamp  float64 // s
-	speed  float64 // m/s
+	epoch     epochOf
+	trial     uint32  // its own mark, which can change after that of its world
+	starts    []point // the origin of its odometry, its first position, and those to which it has jumped
+	at        point
+	stamp     float64 // s
+	speed     float64 // m/s
+	hasDriven bool    // otherwise a jump, as when its odometry is zeroed, ends no trial
 }
 
 func newReturns() *returns { return &returns{bases: map[place]*baseTrack{}} }
@@ -57,10 +58,6 @@ func newReturns() *returns { return &returns{bases: map[place]*baseTrack{}} }
 func (r *returns) take(rec *Record, epoch epochOf) {
 	now, isFromBase := odometryOf(rec)
 	if !isFromBase || rec.Device.Driver != simulatorDriver {
-		return
-	}
-	if rec.isBetweenTrials() {
-		delete(r.bases, place{rec.Robot, rec.Header.Addr})
 		return
 	}
 	trial := rec.Device.Annotation.Trial
@@ -78,7 +75,7 @@ func (r *returns) take(rec *Record, epoch epochOf) {
 		left := start.distanceTo(at)
 		return left <= samePlace && (hasJumped || step > leastReturn+driven && left <= step/2)
 	}
-	if slices.ContainsFunc(base.starts, isReturnTo) {
+	if base.hasDriven && slices.ContainsFunc(base.starts, isReturnTo) {
 		r.found = append(r.found, foundReturn{epoch, Return{Robot: rec.Robot, World: rec.World, Before: base.stamp, Time: stamp}})
 	} else if hasJumped && len(base.starts) < maxPlaces {
 		base.starts = append(base.starts, at)
@@ -86,6 +83,7 @@ func (r *returns) take(rec *Record, epoch epochOf) {
 	base.at = at
 	base.stamp = stamp
 	base.speed = now.speed
+	base.hasDriven = base.hasDriven || now.speed > 0
 }
 
 func (r *returns) addTo(x *Index) {

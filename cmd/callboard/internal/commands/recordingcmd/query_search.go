@@ -209,7 +209,7 @@ func (q *querier) report(ctx context.Context, result *search.Result) (err error)
 		return nil
 	}
 	q.reportClips()
-	if err := q.worlds.check(ctx, q.from, result.Last); err != nil {
+	if err := q.worlds.check(ctx, q.from, result.Last); err != nil && q.currentAbort() == nil { // an aborted run has its own error row
 		return err
 	}
 	if err := q.checkWarmUp(result.Last); err != nil {

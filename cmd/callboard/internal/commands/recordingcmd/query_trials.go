@@ -54,6 +54,9 @@ func (q *querier) divideTrials(find findTrials) ([]runs.Run, error) {
 		trials = q.selectTrials(trials)
 	}
 	if len(trials) > 0 && !slices.ContainsFunc(trials, func(r runs.Run) bool { return r.Kind == recording.Attempt }) {
+		if q.measures != nil && q.measures.plot != "" && !q.measures.isSummary {
+			return nil, fmt.Errorf("%s: --plot has no trial, because only the time before the first reset is selected", q.current.Name())
+		}
 		if q.measures != nil && q.measures.isSummary {
 			return nil, fmt.Errorf("%s: --summary has no trial, because only the time before the first reset is selected", q.current.Name())
 		}

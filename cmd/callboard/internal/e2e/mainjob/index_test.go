@@ -107,6 +107,7 @@ func TestTimeInWhichRobotsAreUnderwayIsNoTrial(t *testing.T) {
 	expectQuery(t, files, "--eventually position.speed>0.2 --to @1", `^1 error .*is no trial`)
 	expectQuery(t, files, "--never position.x>6 --to @1", `^1 fail .*before trial 1\)\n`)
 	expectQuery(t, files, "--never position.x>9 --to @1 --summary", `^[12] (?s:.*)--summary has no trial`)
+	expectQuery(t, files, "--measure v=position.speed --to @1 --plot "+t.TempDir()+"/v.png", `^[12] (?s:.*)--plot has no trial`)
 	expectQuery(t, record(0), "--eventually position.speed<0.2", `^1 fail .*100 %\)\n$`)
 }
 
@@ -219,6 +220,12 @@ func TestAProgramsOwnJumpInAMarkedTrialIsAnError(t *testing.T) {
 		return p.end()
 	}
 	const fast = "--eventually position.speed>0.1"
+	zeroed := newPartedRecording(t, "zeroed.log", "cave/a")
+	zeroed.bases[0].Driver = "stage"
+	zeroed.annotate(0, player.Annotation{Trial: 1})
+	zeroed.move(1, 5, 7, 0)
+	zeroed.move(6, 50, 0, 0.2)
+	expectQuery(t, zeroed.end(), fast, `^0 pass `)
 	expectQuery(t, record(false), fast, `^1 error .*a jumps back to its start`)
 	expectQuery(t, record(true), fast, `^1 skip .*before trial 1\)\nfail .*trial 1\)`)
 }
