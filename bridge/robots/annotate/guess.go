@@ -130,7 +130,7 @@ func (g *guess) contradicts(robot, model displacement) bool {
 	if g.stalled { // the odometry counts motion that did not happen
 		return model.distance-g.driven.distance > distanceLimit || math.Abs(model.yaw)-g.driven.turn > turnLimit
 	}
-	// Stage mirrors sideways odometry, so the direction is compared only coarsely.
+	// Stage 4.3 mirrors sideways odometry, so the direction is compared only coarsely.
 	opposite := math.Abs(robot.forward-model.forward) > g.driven.distance+distanceLimit
 	turnDifference := math.Abs(math.Remainder(robot.yaw-model.yaw, 2*math.Pi))
 	return opposite || math.Abs(robot.distance-model.distance) > distanceLimit || turnDifference > turnLimit

@@ -31,11 +31,12 @@ type track struct {
 	isExact    bool // the odometry has equalled the true pose in motion, so it is not gps, which lags
 	correction player.Transform
 	guess      *guess // nil if the model is configured
+	lead       lead
 }
 
 // restart forgets the correction, because the pose or the odometry has been set.
 func (t *track) restart() {
-	*t = track{samples: t.samples[:0], guess: t.guess}
+	*t = track{samples: t.samples[:0], guess: t.guess, lead: lead{votes: t.lead.votes}}
 	if t.guess != nil {
 		t.guess.startStretch(nil)
 	}
@@ -61,7 +62,9 @@ func (t *track) add(s sample) {
 		t.guess.addStep(t.samples[len(t.samples)-1], s)
 	}
 	t.samples = append(t.samples, s)
-	t.correction = t.held(t.correction, len(t.samples)-1)
+	if c := t.advance(t.correction, len(t.samples)-1); !same(c, t.correction) {
+		t.correction = c
+	}
 	if t.truth != nil && s.time > t.truth.time+sameTime {
 		t.pair(*t.truth)
 		t.truth = nil
@@ -78,6 +81,11 @@ func (t *track) pair(truth sample) {
 	if before.speed > 0 && !before.stall {
 		t.isExact = same(before.pose, truth.pose) && !same(after.pose, truth.pose)
 	}
+	led := t.lead.isPresent()
+	t.lead.addTruth(truth, t.samples[:next])
+	if t.guess != nil && t.lead.isPresent() != led {
+		t.guess.startStretch(nil)
+	}
 	var c player.Transform
 	odometry := truth.pose
 	// Stage's gps localization reports the true pose one step late.
@@ -85,29 +93,49 @@ func (t *track) pair(truth sample) {
 		odometry = between(before, after, truth.time)
 		c = player.Correction(truth.pose, odometry)
 	}
+	since := t.samples[next-1:]
+	if t.lead.isPresent() && next > 1 {
+		since = t.samples[next-2:]
+		odometry = since[0].pose
+	}
 	if t.guess != nil && c.Finite() {
-		t.guess.addPairing(pairing{odometry: odometry, truth: truth.pose}, t.samples[next-1:])
+		t.guess.addPairing(pairing{odometry: odometry, truth: truth.pose}, since)
 	}
 	if !t.guess.trusted() {
 		t.known = false
 		return
 	}
 	for i := next; i < len(t.samples); i++ {
-		c = t.held(c, i)
+		c = t.advance(c, i)
 	}
 	if c.Finite() && !(t.known && same(c, t.correction)) {
 		t.known, t.correction = true, c
 	}
 }
 
-// held returns the correction for sample i, given the one for the sample before.
+// advance returns the correction for sample i, given the one for the sample before.
+func (t *track) advance(c player.Transform, i int) player.Transform {
+	if !t.lead.isPresent() || i < 2 || t.samples[i].stall {
+		return t.held(c, i)
+	}
+	// The robot has now made the step that the odometry showed a sample earlier. At a constant
+	// velocity, that leaves the correction as it is.
+	before := t.samples[i-1].pose
+	step := t.samples[i-2].pose.Inverse().Apply(before)
+	if delayed := player.Correction(c.Apply(before).Apply(step), t.samples[i].pose); delayed.Finite() {
+		return delayed
+	}
+	return c
+}
+
+// held is advance for odometry that is in sync with the true pose, or is stalled.
 // Stage keeps integrating the odometry of a stalled robot, which does not move.
 func (t *track) held(c player.Transform, i int) player.Transform {
 	if i == 0 || !t.samples[i].stall || t.samples[i].pose == t.samples[i-1].pose {
 		return c
 	}
 	// With gps, the first stalled reading shows the last move.
-	mayBeGPS := c == (player.Transform{}) && !t.isExact
+	mayBeGPS := c == (player.Transform{}) && !t.isExact && !t.lead.isPresent()
 	if mayBeGPS && !t.samples[i-1].stall {
 		return c
 	}
