@@ -42,7 +42,15 @@ func (g *Group) each(part func(*Robot) error) {
 
 // Stop calls stop for each robot, and returns how many have stopped.
 func (g *Group) Stop(ctx context.Context, stop func(ctx context.Context, robot string) error) (stopped int) {
-	g.each(func(r *Robot) error { return stop(ctx, r.Name) })
+	g.each(func(r *Robot) error {
+		if err := stop(ctx, r.Name); err != nil {
+			return err
+		}
+		if !r.Start.isBuiltIn() {
+			r.watchStop(ctx)
+		}
+		return nil
+	})
 	for _, r := range g.robots {
 		if r.err == nil {
 			stopped++
@@ -52,7 +60,8 @@ func (g *Group) Stop(ctx context.Context, stop func(ctx context.Context, robot s
 }
 
 // Place puts the robots and other models back. All are placed before any is nudged, because one may
-// stand on another's start. It returns the simulated time in s of the last placement.
+// stand on another's start. Driven robots are placed last, because they leave at once.
+// It returns the simulated time in s of the last placement.
 func (g *Group) Place(ctx context.Context, models Models) (placedAt float64, warnings []string) {
 	g.isPlaced = true
 	stopOpening := g.openGrippers(ctx)
@@ -65,11 +74,20 @@ func (g *Group) Place(ctx context.Context, models Models) (placedAt float64, war
 		if r.Start.isBuiltIn() && r.Simulation.isPaused(ctx) {
 			r.stepping = &g.stepping
 		}
+		if r.isDriven {
+			return nil
+		}
 		return r.place(ctx)
 	})
 	placing.Wait()
 	stopOpening()
 	g.each(func(r *Robot) error { return r.confirm(ctx) })
+	g.each(func(r *Robot) error {
+		if !r.isDriven {
+			return nil
+		}
+		return r.place(ctx)
+	})
 	for _, r := range g.robots {
 		placedAt = max(placedAt, r.placedAt)
 	}
@@ -104,8 +122,11 @@ func (g *Group) Finish(ctx context.Context, trial uint32) []protocol.RobotResult
 		if !g.isPlaced {
 			return errors.New("it was stopped, but not placed")
 		}
-		_, err := r.await(ctx, func(next Reading) bool { return next.Trial >= trial && !next.IsResetting })
-		return err
+		first, err := r.await(ctx, func(next Reading) bool { return next.Trial >= trial && !next.IsResetting })
+		if err != nil || !r.isDriven {
+			return err
+		}
+		return r.confirmDriven(first)
 	})
 	results := g.refused
 	for _, r := range g.robots {

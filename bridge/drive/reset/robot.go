@@ -18,13 +18,15 @@ const (
 	nudgeSpeed = 1e-6
 	// nudgeReadings is how many readings a stall has to clear.
 	nudgeReadings = 6
-	// attempts is how often a robot is placed before its motion counts as somebody else's.
+	// attempts is how often a robot is placed before the reset fails.
 	attempts = 3
 	// sameTime, in s, is below the microsecond that simulators count in.
 	sameTime = 1e-7
 	// maxSteps bounds the steps of a paused world that wait for one reading.
 	maxSteps = 20
 )
+
+var errElsewhere = errors.New("it does not stay at its start pose; a plug-in or a program that bypasses the broker may drive it")
 
 // Robot is a robot that is being reset. Its owner sets the exported fields.
 type Robot struct {
@@ -47,6 +49,8 @@ type Robot struct {
 	placedAt float64          // simulated s, just after the latest placement
 	truth    player.Transform // then
 	isNudged bool
+	isDriven bool    // it moves after a stop, so a plug-in or a program that bypasses the broker drives it
+	driving  Reading // that has shown this
 	warnings []string
 	err      error
 }
@@ -73,60 +77,43 @@ func (r *Robot) place(ctx context.Context) (err error) {
 }
 
 func (r *Robot) needsNudge(reading Reading) bool {
-	return reading.IsStalled && !r.Start.isBuiltIn() && !r.isNudged
+	return reading.IsStalled && !r.Start.isBuiltIn() && !r.isNudged && !r.isDriven
 }
 
-// confirm follows place. It clears a stall, and places the robot again until a reading shows it at its start.
+// confirm follows place. It clears a stall, and places the robot again until a reading shows it at
+// its start, or shows that it is driven.
 func (r *Robot) confirm(ctx context.Context) error {
-	for attempt := 1; ; attempt++ {
+	for attempt := 1; !r.isDriven; attempt++ {
 		if latest, _, _ := r.Readings.watch(); r.needsNudge(latest) {
 			if err := r.clearStall(ctx); err != nil {
 				return err
 			}
 		}
 		reading, err := r.await(ctx, func(next Reading) bool { return next.Stamp > r.placedAt+sameTime && !next.IsPending })
-		if err != nil {
+		switch {
+		case err != nil:
 			return err
-		}
-		if r.needsNudge(reading) {
-			continue
-		}
-		switch outcome := judge(r.Start, r.truth, r.placedAt, reading); {
-		case outcome == atStart:
+		case r.needsNudge(reading):
+		case reading.isMoving():
+			r.markDriven(reading)
+		case r.hasStarted(reading):
 			return nil
-		case attempt < attempts:
-		case outcome == leaving:
-			r.warnings = append(r.warnings, "it moves already, driven by a plug-in or a program that bypasses the broker")
-			return nil
+		case attempt >= attempts:
+			return errElsewhere
 		default:
-			return errors.New("it does not stay at its start pose; a plug-in or a program that bypasses the broker may drive it")
-		}
-		if err := r.place(ctx); err != nil {
-			return err
+			if err := r.place(ctx); err != nil {
+				return err
+			}
 		}
 	}
+	return nil
 }
 
-// outcome is what a reading shows of a placement.
-type outcome uint8
-
-const (
-	elsewhere outcome = iota
-	leaving           // it was at its start, and moves
-	atStart
-)
-
-// judge takes the true pose at a simulated time in s just after a placement, and a later reading.
-func judge(start Start, truth player.Transform, placedAt float64, reading Reading) outcome {
+// hasStarted reports whether the latest placement and a later reading fit a robot that was at its start.
+func (r *Robot) hasStarted(reading Reading) bool {
 	const placementTime = 0.5 // s that may lie between the placement and placedAt
-	seconds := reading.Stamp - placedAt + placementTime
-	switch {
-	case !reading.explains(start.Pose, truth, seconds) || !reading.explains(start.Odometry, reading.Odometry, seconds):
-		return elsewhere
-	case reading.isMoving():
-		return leaving
-	}
-	return atStart
+	seconds := reading.Stamp - r.placedAt + placementTime
+	return reading.explains(r.Start.Pose, r.truth, seconds) && reading.explains(r.Start.Odometry, reading.Odometry, seconds)
 }
 
 // clearStall nudges the robot, if its motion owner allows that, and places it again.

@@ -37,6 +37,9 @@ type stage struct {
 	sent     iface.Position2DData
 	stamp    float64 // s, of that
 	lag      int     // steps by which readings are late
+	isMaster bool    // it moves the robot by the velocity of the step before
+	placings int     // of r0
+	previous float64 // m/s
 	waiting  []iface.Position2DData
 }
 
@@ -76,6 +79,9 @@ func (s *stage) Handle(c *server.Call) {
 		if name := iface.GoString(m.Name); name != "crate" || !s.grips {
 			s.x[name] = m.Pose.Px
 		}
+		if iface.GoString(m.Name) == "r0" {
+			s.placings++
+		}
 		c.Ack(nil)
 	case *iface.SimulationPose3DReq:
 		m.Pose.Px = s.x[iface.GoString(m.Name)]
@@ -99,11 +105,16 @@ func (s *stage) step() {
 	s.opens = false
 	speed := s.speed + s.drift
 	s.odometry += speed / 10
-	if speed != 0 {
-		s.isStall = s.x["r0"]+speed/10 > 1
+	move := speed / 10
+	if s.isMaster {
+		move = s.previous / 10
+	}
+	s.previous = speed
+	if move != 0 {
+		s.isStall = s.x["r0"]+move > 1
 	}
 	if !s.isStall {
-		s.x["r0"] += speed / 10
+		s.x["r0"] += move
 	}
 	state := iface.Position2DData{Pos: iface.Pose2D{Px: s.odometry}, Vel: iface.Pose2D{Px: speed}}
 	if s.isStall {
