@@ -17,7 +17,7 @@ func (p *parser) find(name string, at problem.Place) (file, text string, err err
 	failure := p.readOnce(written)
 	if failure == nil {
 		if p.stageFolder != "" && !path.IsAbs(name) {
-			p.Warnf(at, "using %s, but Stage looks for it in %s, where it found an earlier include through STAGEPATH; put this include first", written, p.stageFolder)
+			p.Warnf(at, "using %s, but Stage 4.3 looks for it in %s, where it found an earlier include through STAGEPATH; put this include first", written, p.stageFolder)
 		}
 		return written, p.texts[written], nil
 	}
@@ -48,7 +48,7 @@ func (p *parser) find(name string, at problem.Place) (file, text string, err err
 }
 
 // searchPath returns the file that Stage finds on the include path, or "". Stage searches by
-// base name, and takes later names as relative to the folder of the last match.
+// base name, and 4.3 takes later names as relative to the folder of the last match.
 func (p *parser) searchPath(name string) string {
 	if p.stageFolder != "" && !path.IsAbs(name) {
 		if file := path.Join(p.stageFolder, name); p.readOnce(file) == nil {

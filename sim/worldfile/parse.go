@@ -365,7 +365,7 @@ func (r *reader) include(word lexer.Token) (file, text string, ok bool) {
 		return "", "", r.fail(t.Pos, "the included files total more than %d MiB", maxText>>20)
 	}
 	if strings.IndexByte(r.lex.Rest(), '\n') < 0 {
-		r.Warnf(word.Pos, "no line follows this include, which makes real Stage hang; expected a newline after it")
+		r.Warnf(word.Pos, "no line follows this include, which makes Stage 4.3 hang; expected a newline after it")
 	}
 	return file, text, true
 }

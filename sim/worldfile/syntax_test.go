@@ -156,8 +156,8 @@ func TestMacrosLikeStage(t *testing.T) {
 		{"include\"good.inc\"\n", `a.world:1:8: include is directly followed by the string "good.inc"; expected a space between them`},
 		{"include\t\"good.inc\"\n", ``},
 		{"include # c\n\"good.inc\"\n", `a.world:1:9: include is followed by a comment; expected a file's name in "…" on the same line`},
-		{"model ( )\ninclude \"good.inc\" # the end", `a.world:2:1: warning: no line follows this include, which makes real Stage hang; expected a newline after it`},
-		{"define a model (\rinclude \"good.inc\"\r)\r", `a.world:2:1: warning: no line follows this include, which makes real Stage hang; expected a newline after it`},
+		{"model ( )\ninclude \"good.inc\" # the end", `a.world:2:1: warning: no line follows this include, which makes Stage 4.3 hang; expected a newline after it`},
+		{"define a model (\rinclude \"good.inc\"\r)\r", `a.world:2:1: warning: no line follows this include, which makes Stage 4.3 hang; expected a newline after it`},
 		{"include good\n", `a.world:1:9: include is followed by the word "good"; expected a file's name in "…" on the same line`},
 		{"model ( ) name [ \"x\"", `a.world:1:16: warning: [ is not closed before the end of the file; expected ]`},
 	} {
