@@ -85,8 +85,15 @@ type World struct {
 	BuiltInIncludes problem.List
 	// Parameters are the values that a generated world was made with, by name. See AppendParameters.
 	Parameters map[string]string
+	// Team is set by a caller that has written the files for a number of robots. Load leaves it nil.
+	Team *Team
 	// ShowData is where the world turns on show_data for Stage's window, or nil.
 	ShowData *problem.Place
+}
+
+// Team describes a world whose robots were removed or copied.
+type Team struct {
+	Copies int // so many of the last robots stand where the first does, and need a place
 }
 
 // All returns all models depth first, parents before children, in file order.

@@ -10,8 +10,6 @@ import (
 	"callboard/cmd/callboard/internal/experiments/stage"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/cmd/callboard/internal/scenarios/stagecfg"
-	"callboard/internal/problem"
-	"callboard/player/playercfg"
 	"callboard/sim/simdriver"
 	"callboard/sim/worldfile"
 
@@ -27,8 +25,6 @@ const (
 // builtInFlags are the flags that need the built-in simulator, and what to do instead.
 var builtInFlags = []struct{ name, instead string }{
 	{"wander", `give the robots Stage's ctrl "wander" in the world file`},
-	{"scatter", "put ${NAME} in the poses of the world file, and use --vary"},
-	{"team", "put ${NAME} in the name of the worldfile or of an include, and use --vary"},
 	{"fault", "leave out --stage"},
 }
 
@@ -65,17 +61,12 @@ func stageJobs(variants []*experiment.Variant) int {
 // loadForStage gives a variant the layout of a Player configuration, and returns its world. It
 // leaves out the warnings of both, which are about what the built-in simulator does not support.
 func loadForStage(env *cmdutil.Env, open worldfile.Open, name string, variant *experiment.Variant) (*worldfile.World, error) {
-	cfg, file, err := loadPlayerConfig(env, open, name, "")
+	cfg, world, err := loadWithoutWarnings(env, open, name)
 	if err != nil {
 		return nil, err
 	}
-	world, problems := scenario.LoadWorld(open, file)
-	if err := env.Problems(slices.DeleteFunc(problems, func(p problem.Problem) bool { return p.Warning })); err != nil {
-		return nil, err
-	}
-	world.Warnings = nil
 	variant.Plan, _ = simdriver.NewPlan(cfg, world) // only for the checks of the settings; Player reports its own errors
-	variant.Layout, err = stage.NewLayout(playercfg.Open(open), cfg, world)
+	variant.Layout, err = stage.NewLayout(cfg, world)
 	return world, err
 }
 

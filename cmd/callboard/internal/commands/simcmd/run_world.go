@@ -1,55 +1,119 @@
 package simcmd
 
 import (
+	"maps"
 	"slices"
+	"strconv"
 
 	"callboard/cmd/callboard/internal/commands/cmdconfig"
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/experiments/experiment"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
+	"callboard/internal/problem"
+	"callboard/player/playercfg"
 	"callboard/sim/worldfile"
 )
 
 // runWorld gives plan the scenarios of a world or of a Player configuration: one for each
-// set of values that --vary gives its files. It loads them all, so that errors precede the first run.
+// set of values that --vary gives its files, and for each team of a configuration. It loads them
+// all, so that errors precede the first run.
 func runWorld(env *cmdutil.Env, name string, settings scenario.Files, plan *experiment.Config) error {
-	combinations, err := experiment.Combinations(plan.Vary)
+	axes := plan.Vary
+	if scenario.IsPlayerConfig(name) {
+		axes = plan.Axes()
+	}
+	combinations, err := experiment.Combinations(axes)
 	if err != nil {
 		return err
 	}
+	loader := variantLoader{env: env, name: name, settings: settings, isOnStage: plan.Stage != nil}
 	for _, combination := range combinations {
 		if slices.ContainsFunc(plan.Variants, func(v *experiment.Variant) bool { return v.Fits(combination) }) {
 			continue
 		}
-		files, err := cmdconfig.Substitute(env, name, scenario.IsPlayerConfig(name), combination.Texts())
+		variant, err := loader.load(combination.Texts())
 		if err != nil {
 			return err
-		}
-		variant := &experiment.Variant{Values: files.Used()}
-		if err := loadVariant(env, scenario.Inputs{ConfigFiles: settings, World: name, Open: files.Open, OtherRobots: true}, plan.Stage != nil, variant); err != nil {
-			return cmdconfig.WithValues(err, variant.Values)
 		}
 		plan.Variants = append(plan.Variants, variant)
 	}
 	plan.Scenario = plan.Variants[0].Scenario
-	plan.Plan = plan.Variants[0].Plan
 	return nil
 }
 
-func loadVariant(env *cmdutil.Env, in scenario.Inputs, onStage bool, variant *experiment.Variant) (err error) {
-	if scenario.IsPlayerConfig(in.World) {
+// variantLoader loads a world or a Player configuration with different values.
+type variantLoader struct {
+	env       *cmdutil.Env
+	name      string
+	settings  scenario.Files
+	isOnStage bool
+}
+
+func (l variantLoader) load(values map[string]string) (*experiment.Variant, error) {
+	team, hasTeam := values[experiment.TeamParameter]
+	delete(values, experiment.TeamParameter) // it is no ${NAME}
+	files, err := cmdconfig.Substitute(l.env, l.name, scenario.IsPlayerConfig(l.name), values)
+	if err != nil {
+		return nil, err
+	}
+	variant := &experiment.Variant{Values: maps.Clone(files.Used())}
+	if hasTeam {
+		variant.Values[experiment.TeamParameter] = team
+	}
+	if err := l.resolve(files.Open, variant); err != nil {
+		return nil, cmdconfig.WithValues(err, variant.Values)
+	}
+	return variant, nil
+}
+
+func (l variantLoader) resolve(open worldfile.Open, variant *experiment.Variant) (err error) {
+	in := scenario.Inputs{ConfigFiles: l.settings, World: l.name, Open: open, OtherRobots: true}
+	if scenario.IsPlayerConfig(l.name) {
+		var team *worldfile.Team
+		if size, hasTeam := variant.Values[experiment.TeamParameter]; hasTeam {
+			if in.Open, team, err = l.teamFiles(open, size); err != nil {
+				return err
+			}
+		}
 		load := loadForSimulator
-		if onStage {
+		if l.isOnStage {
 			load = loadForStage
 		}
-		if in.Loaded, err = load(env, in.Open, in.World, variant); err != nil {
+		if in.Loaded, err = load(l.env, in.Open, l.name, variant); err != nil {
 			return err
 		}
-		in.PlayerConfigs = []string{in.World}
+		in.Loaded.Team = team
+		in.PlayerConfigs = []string{l.name}
 		in.World = in.Loaded.File
 	}
-	variant.Scenario, err = cmdconfig.Resolve(env, in)
+	variant.Scenario, err = cmdconfig.Resolve(l.env, in)
 	return err
+}
+
+func (l variantLoader) teamFiles(open worldfile.Open, size string) (worldfile.Open, *worldfile.Team, error) {
+	robots, err := strconv.Atoi(size)
+	if err != nil {
+		return nil, nil, err
+	}
+	cfg, world, err := loadWithoutWarnings(l.env, open, l.name)
+	if err != nil {
+		return nil, nil, err
+	}
+	return experiment.TeamFiles(open, cfg, world, robots)
+}
+
+// loadWithoutWarnings loads a Player configuration and its world. It leaves out the world's warnings.
+func loadWithoutWarnings(env *cmdutil.Env, open worldfile.Open, name string) (*playercfg.File, *worldfile.World, error) {
+	cfg, file, err := loadPlayerConfig(env, open, name, "")
+	if err != nil {
+		return nil, nil, err
+	}
+	world, problems := scenario.LoadWorld(open, file)
+	if err := env.Problems(slices.DeleteFunc(problems, func(p problem.Problem) bool { return p.Warning })); err != nil {
+		return nil, nil, err
+	}
+	world.Warnings = nil
+	return cfg, world, nil
 }
 
 // loadForSimulator gives a variant the plan of a Player configuration, and returns its world.

@@ -73,7 +73,7 @@ func (in *Influence) Warnings(sweep recording.Sweep) []string {
 func (in *Influence) idleSeeds(sweep recording.Sweep) []string {
 	advice := "use --scatter, sensor noise, or CALLBOARD_SEED in the controller"
 	if sweep.IsStage {
-		advice = "use CALLBOARD_SEED in the controller" // Stage's sensor noise repeats
+		advice = "use --scatter, or CALLBOARD_SEED in the controller" // the sensor noise of Stage 4.3 repeats
 	}
 	idle := slices.DeleteFunc(slices.Clone(in.traces), func(t *combinationTrace) bool { return t.runs < 2 || t.seedsMatter })
 	if len(idle) == 0 {

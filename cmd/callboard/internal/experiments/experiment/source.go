@@ -30,7 +30,7 @@ type source interface {
 // startSource starts the simulator of a trial.
 func (t *trial) startSource(ctx context.Context, e *Experiment) (source, error) {
 	if t.config.Stage != nil {
-		return startStage(ctx, t.config, t.seed)
+		return startStage(ctx, t.config, e.floor, t.seed)
 	}
 	return newSimulator(t.config, e.floor, t.seed)
 }

@@ -11,6 +11,7 @@ import (
 	"callboard/cmd/callboard/internal/experiments/stage"
 	recorded "callboard/cmd/callboard/internal/recordings/odometer"
 	"callboard/player"
+	"callboard/player/playercfg"
 	"callboard/sim/simdriver"
 	"callboard/subscribe/view"
 )
@@ -21,9 +22,16 @@ type realStage struct {
 	bases []*baseOdometer // by robot
 }
 
-func startStage(ctx context.Context, c *Config, seed uint64) (source, error) {
+// startStage scatters the robots unless floor is nil.
+func startStage(ctx context.Context, c *Config, floor *floor, seed uint64) (_ source, err error) {
+	open := c.Scenario.Open
+	if floor != nil {
+		if open, err = floor.scatterFiles(open, c.world, seed); err != nil {
+			return nil, err
+		}
+	}
 	world, err := c.Stage.Start(ctx, stage.Config{
-		Layout: c.Layout, Name: c.fileStem(seed), World: c.Scenario.Name, Timeout: cmp.Or(c.Timeout, lockstep.DefaultTimeout), Settings: c.Scenario.Robot,
+		Layout: c.Layout, Open: playercfg.Open(open), Name: c.fileStem(seed), World: c.Scenario.Name, Timeout: cmp.Or(c.Timeout, lockstep.DefaultTimeout), Settings: c.Scenario.Robot,
 	})
 	if err != nil {
 		return nil, err

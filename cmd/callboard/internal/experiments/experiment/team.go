@@ -5,12 +5,25 @@ import (
 	"strconv"
 	"strings"
 
+	"callboard/cmd/callboard/internal/experiments/rewrite"
+	"callboard/player/playercfg"
 	"callboard/sim/worldfile"
 )
 
+// TeamFiles returns the files of a Player configuration and its world w, for a number of robots.
+// The caller must give team to the world that it loads from them.
+func TeamFiles(open worldfile.Open, cfg *playercfg.File, w *worldfile.World, size int) (_ worldfile.Open, team *worldfile.Team, err error) {
+	wanted, copies := withTeam(w, size)
+	open, err = rewrite.Team(open, cfg, w, size, wanted.Models[len(wanted.Models)-copies:])
+	return open, &worldfile.Team{Copies: copies}, err
+}
+
 // withTeam returns a world that has the first robots of w, followed by copies of the first if
-// those are too few. The copies stand where it does. A size of 0 returns w.
+// those are too few. The copies stand where it does. A size of 0, or a world from TeamFiles, returns w.
 func withTeam(w *worldfile.World, size int) (_ *worldfile.World, copies int) {
+	if w.Team != nil {
+		return w, w.Team.Copies
+	}
 	if size == 0 {
 		return w, 0
 	}

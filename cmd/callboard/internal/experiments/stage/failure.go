@@ -15,7 +15,7 @@ import (
 // exitNotice is how long a failed connection waits for the exit of the process that may explain it.
 const exitNotice = time.Second
 
-// Failure is the error of a Player process that did not start, exited or hung.
+// Failure is the error of a Player process that did not start, could not load its world, exited or hung.
 type Failure struct {
 	Message string // with the remedy
 	Output  string // the last lines that Player printed
@@ -46,6 +46,27 @@ func originalNames(source *instances.Source, original, cfg string, ports []int) 
 	return strings.NewReplacer(pairs...)
 }
 
+var (
+	// loadFailed matches the line with which Stage's master gives up a world. Its plug-in then runs
+	// the part that was understood, whereas Stage 4.3 exits.
+	loadFailed = regexp.MustCompile(`err: +(?:\d+ error\(s\) in world file|Failed to load file) .*\n`)
+	errorLine  = regexp.MustCompile(`\berr: +(.*)`)
+)
+
+// watchLoading ends the run if the end of Player's output reports that the world has not loaded.
+func (w *World) watchLoading(output string) {
+	output = w.originals.Replace(colourCode.ReplaceAllString(output, ""))
+	at := loadFailed.FindStringIndex(output)
+	if at == nil {
+		return
+	}
+	first := errorLine.FindStringSubmatchIndex(output)
+	w.inbox.fail(&Failure{
+		Message: "Stage reports an error in the world: " + output[first[2]:first[3]],
+		Output:  lastLines(output[first[0]:at[0]]),
+	})
+}
+
 // watchProcess ends the run if Player exits.
 func (w *World) watchProcess() {
 	select {
@@ -57,6 +78,9 @@ func (w *World) watchProcess() {
 
 // explain adds what Player has printed to the error that ends a run.
 func (w *World) explain(err error) error {
+	if _, isExplained := errors.AsType[*Failure](err); isExplained {
+		return err
+	}
 	select {
 	case <-w.process.exited:
 		err = fmt.Errorf("player ended with %s", w.process.ending())

@@ -6,6 +6,7 @@ import (
 	"callboard/cmd/callboard/internal/scaffold/instances"
 	"callboard/internal/lexer"
 	"callboard/internal/problem"
+	"callboard/player/playercfg"
 	"callboard/sim/worldfile"
 )
 
@@ -19,12 +20,12 @@ const (
 )
 
 // source returns the files of a layout as a run needs them: at real speed, and with a window if there is a display.
-func (l *Layout) source(d *display) (*instances.Source, error) {
+func (l *Layout) source(open playercfg.Open, d *display) (*instances.Source, error) {
 	// A camera renders into the window.
 	hasCamera := slices.ContainsFunc(l.world.All(), func(m *worldfile.Model) bool { return m.Type == "camera" })
 	option, replacement := l.windowOption(d.exists)
 	return instances.Read(func(name string) ([]byte, error) {
-		text, err := l.open(name)
+		text, err := open(name)
 		switch {
 		case err != nil:
 			return nil, err

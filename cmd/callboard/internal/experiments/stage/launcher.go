@@ -13,6 +13,7 @@ import (
 
 	"callboard/bridge/config"
 	"callboard/internal/tempdir"
+	"callboard/player/playercfg"
 )
 
 // seededOutput is what Stage's plug-in prints after it has taken its seed.
@@ -21,9 +22,10 @@ const seededOutput = "Loading world"
 // Config describes one run.
 type Config struct {
 	Layout   *Layout
-	Name     string        // of the run; the files of writelog drivers start with it
-	World    string        // the world's name
-	Timeout  time.Duration // wall time for starting, and for each step
+	Open     playercfg.Open // reads the files of the Layout, with this run's poses
+	Name     string         // of the run; the files of writelog drivers start with it
+	World    string         // the world's name
+	Timeout  time.Duration  // wall time for starting, and for each step
 	Settings func(robot string) config.Robot
 }
 
@@ -69,7 +71,7 @@ func (l *Launcher) Start(ctx context.Context, c Config) (*World, error) {
 }
 
 func (l *Launcher) start(w *World) error {
-	source, err := w.config.Layout.source(&l.display)
+	source, err := w.config.Layout.source(w.config.Open, &l.display)
 	if err != nil {
 		return err
 	}
@@ -100,6 +102,7 @@ func (l *Launcher) start(w *World) error {
 		if strings.Contains(output, seededOutput) {
 			w.seeded()
 		}
+		w.watchLoading(output)
 	})
 	w.reading.Go(w.watchProcess)
 	if err := w.connect(func(port int) int { return ports[slices.Index(source.Ports(), port)] }); err != nil {

@@ -20,7 +20,6 @@ type Layout struct {
 	Interval time.Duration // between two updates of the fastest model
 	Warnings []string
 
-	open    playercfg.Open
 	file    *playercfg.File
 	world   *worldfile.World
 	devices []provided
@@ -35,9 +34,9 @@ type provided struct {
 	robot  int // an index in Layout.Robots, or -1
 }
 
-// NewLayout finds the robots of a configuration and its world. open has read both.
-func NewLayout(open playercfg.Open, file *playercfg.File, world *worldfile.World) (*Layout, error) {
-	l := &Layout{open: open, file: file, world: world, Interval: updateInterval(world)}
+// NewLayout finds the robots of a configuration and its world.
+func NewLayout(file *playercfg.File, world *worldfile.World) (*Layout, error) {
+	l := &Layout{file: file, world: world, Interval: updateInterval(world)}
 	if _, found := file.Simulation(); !found {
 		return nil, fmt.Errorf("%s has no simulation device on a fixed port, and Stage does not advance without one; add provides [\"simulation:0\"] to the driver with the worldfile", file.Name)
 	}

@@ -69,12 +69,16 @@ func (p *process) ending() string {
 	return p.err.Error()
 }
 
-// lastLines returns the end of the output, without empty lines.
 func (p *process) lastLines() string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	return lastLines(string(p.output))
+}
+
+// lastLines returns the end of an output, without empty lines.
+func lastLines(output string) string {
 	var lines []string
-	for line := range strings.Lines(strings.ToValidUTF8(string(p.output), "")) {
+	for line := range strings.Lines(strings.ToValidUTF8(output, "")) {
 		if line = strings.TrimSpace(line); line != "" {
 			lines = append(lines, line)
 		}
