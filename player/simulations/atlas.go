@@ -12,6 +12,7 @@ import (
 	"sync"
 	"time"
 
+	"callboard/internal/clock"
 	"callboard/internal/sorting"
 	"callboard/internal/wake"
 )
@@ -55,6 +56,7 @@ type Atlas struct {
 	warned map[string]bool // of Run
 
 	network Network
+	clock   clock.Clock
 
 	mu           sync.Mutex
 	places       places          // immutable
@@ -71,6 +73,7 @@ type Atlas struct {
 func New(c Config) *Atlas {
 	return &Atlas{
 		config:       c,
+		clock:        clock.New(),
 		wanted:       make(chan struct{}, 1),
 		ended:        make(chan struct{}),
 		warned:       map[string]bool{},

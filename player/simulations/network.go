@@ -60,7 +60,7 @@ func (a *Atlas) statement(p places) Statement {
 // placeInNetwork returns the places that follow from a survey and the statements of the other
 // brokers, and reports whether all of those have answered.
 func (a *Atlas) placeInNetwork(ctx context.Context, before places, groups []group) (next places, isSettled bool) {
-	next = before.withNewcomers(slices.Concat(groups...))
+	next = before.withNewcomers(slices.Concat(groups...), a.clock.Micro())
 	a.mu.Lock()
 	own := a.statement(next)
 	a.mu.Unlock()

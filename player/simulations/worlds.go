@@ -6,7 +6,6 @@ import (
 	"math"
 	"slices"
 	"strings"
-	"time"
 
 	"callboard/internal/sorting"
 )
@@ -15,7 +14,7 @@ import (
 type place struct {
 	world string
 	rank  int   // servers that were placed earlier have a lower one
-	since int64 // µs, Unix: when it was first placed; it ranks servers across brokers
+	since int64 // µs, Unix: ranks servers across brokers; 0 if it was placed before the broker had links
 }
 
 func (p place) in(world string) place {
@@ -71,7 +70,7 @@ func (p places) after(groups []group) places {
 		for _, w := range g {
 			known, wasPlaced := p[w.address]
 			if !wasPlaced {
-				known = next.newcomer()
+				known.rank = len(next)
 			}
 			if !wasPlaced || !staysApart {
 				known.world = world
@@ -83,18 +82,13 @@ func (p places) after(groups []group) places {
 	return next
 }
 
-// newcomer returns the place of a server that is junior to all others.
-func (p places) newcomer() place {
-	return place{rank: len(p), since: time.Now().UnixMicro() + int64(len(p))}
-}
-
 // withNewcomers returns a copy in which the servers without a place are in the world "".
-func (p places) withNewcomers(servers group) places {
+func (p places) withNewcomers(servers group, now int64) places {
 	next := places{}
 	maps.Copy(next, p)
 	for _, w := range servers {
 		if _, wasPlaced := p[w.address]; !wasPlaced {
-			next[w.address] = next.newcomer()
+			next[w.address] = place{rank: len(next), since: now + int64(len(next))}
 		}
 	}
 	return next
