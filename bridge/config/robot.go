@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"time"
 
 	"callboard/player"
 )
@@ -44,6 +45,8 @@ type Start struct {
 	Pose     player.Transform `json:"-"` // in the frame of the model's parent
 	Odometry player.Transform `json:"-"`
 	World    *StartWorld      `json:"-"` // nil: Pose and Odometry are not known
+
+	Interval time.Duration `json:"-"` // the longest update_interval of the model and its parts
 }
 
 // StartWorld lists the top-level models of a world file.

@@ -105,6 +105,9 @@ type Config struct {
 	// Declared returns a device's declaration, which overrides the rhythm of its messages. It is
 	// called where the Handler is. Default: nothing is declared.
 	Declared func(player.Addr) player.Declaration
+	// StageInterval returns the longest update_interval of the Stage models that opening a device may
+	// start, or 0. It is called where the Handler is. Default: Stage's 0.1 s, or what a device has shown.
+	StageInterval func(player.Addr) time.Duration
 	// WatchGroups also reports to Silent the devices of a group that has sent nothing
 	// at all for three to ten periods while the server's clock ran. Default: false.
 	WatchGroups bool

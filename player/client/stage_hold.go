@@ -54,7 +54,16 @@ func (s *session) isHeld(t *task) bool {
 		return false
 	}
 	isClosing := func(d *device) bool { return d.state == closing }
-	return s.stage.hold.lasts(s.stage.clock) || t.device.hold.lasts(s.stage.clock) || slices.ContainsFunc(s.devices, isClosing)
+	return s.holdOf(t.device).lasts(s.stage.clock) || t.device.hold.lasts(s.stage.clock) || slices.ContainsFunc(s.devices, isClosing)
+}
+
+// holdOf returns the hold of all devices, extended for one whose model is known to be slow.
+func (s *session) holdOf(d *device) openHold {
+	hold := s.stage.hold
+	if hold.seconds > 0 && s.cfg.StageInterval != nil {
+		hold.seconds = max(hold.seconds, s.cfg.StageInterval(d.Addr).Seconds())
+	}
+	return hold
 }
 
 // pollStageClock makes Stage report its clock, and calls advance with the answer.

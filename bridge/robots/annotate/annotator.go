@@ -113,6 +113,7 @@ func New(c Config) (*Annotator, error) {
 		}
 	}
 	c.Client.Declared = a.declared
+	c.Client.StageInterval = a.stageInterval
 	c.Client.WatchGroups = true
 	if gateway, ok := c.Client.Relay.(client.AnnotationRelay); ok {
 		a.gateway, c.Client.Relay = gateway, &relay{AnnotationRelay: gateway, annotator: a}

@@ -3,6 +3,7 @@ package scenario
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"callboard/bridge/config"
 	"callboard/internal/problem"
@@ -30,12 +31,21 @@ func startPosesOf(w *worldfile.World) startPoses {
 			all[m.Name].Pose = planar(m.Pose)
 			all[m.Name].Odometry = planar(m.StartOdometry())
 			all[m.Name].World = world
+			all[m.Name].Interval = longestInterval(m)
 			ordinal++
 			all[m.Name].Ordinal = ordinal
 			all[m.Auto] = cmp.Or(all[m.Auto], all[m.Name])
 		}
 	}
 	return all
+}
+
+func longestInterval(m *worldfile.Model) time.Duration {
+	longest := m.Interval
+	for _, part := range m.Children {
+		longest = max(longest, longestInterval(part))
+	}
+	return longest
 }
 
 func planar(p worldfile.Pose) player.Transform { return player.Transform{X: p.X, Y: p.Y, Yaw: p.A} }
