@@ -21,8 +21,14 @@ type Placeholder struct {
 	end   int
 }
 
+// SeedName is the placeholder that callboard run replaces by the seed.
+const SeedName = "CALLBOARD_SEED"
+
 // Unset returns the message for a placeholder that a command does not replace.
 func (p Placeholder) Unset() string {
+	if p.Name == SeedName {
+		return "${" + SeedName + "} has no value; only callboard run sets it"
+	}
 	return fmt.Sprintf("${%[1]s} has no value; expected --vary %[1]s=LIST with callboard run, or with callboard init --instances, which writes copies for other commands", p.Name)
 }
 

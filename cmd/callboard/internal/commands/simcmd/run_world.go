@@ -9,13 +9,15 @@ import (
 	"callboard/cmd/callboard/internal/commands/cmdutil"
 	"callboard/cmd/callboard/internal/experiments/experiment"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
+	"callboard/internal/lexer"
 	"callboard/internal/problem"
+	"callboard/internal/sorting"
 	"callboard/player/playercfg"
 	"callboard/sim/worldfile"
 )
 
 // runWorld gives plan the scenarios of a world or of a Player configuration: one for each
-// set of values that --vary gives its files, and for each team of a configuration. It loads them
+// set of values that --vary and --seeds give its files, and for each team of a configuration. It loads them
 // all, so that errors precede the first run.
 func runWorld(env *cmdutil.Env, name string, settings scenario.Files, plan *experiment.Config) error {
 	axes := plan.Vary
@@ -31,11 +33,11 @@ func runWorld(env *cmdutil.Env, name string, settings scenario.Files, plan *expe
 		if slices.ContainsFunc(plan.Variants, func(v *experiment.Variant) bool { return v.Fits(combination) }) {
 			continue
 		}
-		variant, err := loader.load(combination.Texts())
+		variants, err := loader.loadSeeds(combination, plan.Seeds, experiment.MaxVariants-len(plan.Variants))
 		if err != nil {
 			return err
 		}
-		plan.Variants = append(plan.Variants, variant)
+		plan.Variants = append(plan.Variants, variants...)
 	}
 	plan.Scenario = plan.Variants[0].Scenario
 	return nil
@@ -49,7 +51,55 @@ type variantLoader struct {
 	isOnStage bool
 }
 
-func (l variantLoader) load(values map[string]string) (*experiment.Variant, error) {
+// loadSeeds returns the variant of a combination, or one for each seed if the files use that. It refuses more than limit.
+func (l variantLoader) loadSeeds(combination experiment.Combination, seeds []uint64, limit int) (all []*experiment.Variant, err error) {
+	seeded := &experiment.SeededFiles{Variants: map[uint64]*experiment.Variant{}}
+	used := map[string]string{} // by any seed, since one may name an include
+	for _, seed := range seeds {
+		variant, err := l.load(combination, seed)
+		if err != nil {
+			return nil, err
+		}
+		if _, usesSeed := variant.Values[lexer.SeedName]; !usesSeed {
+			return []*experiment.Variant{variant}, nil
+		}
+		if len(seeds) > limit {
+			return nil, cmdutil.Usagef("${%s} gives each run its own world; expected at most %d such runs", lexer.SeedName, experiment.MaxVariants)
+		}
+		maps.Copy(used, variant.Values)
+		variant.Values = used
+		variant.Seeded = seeded
+		seeded.Variants[seed] = variant
+		all = append(all, variant)
+	}
+	delete(used, lexer.SeedName)
+	seeded.Texts, err = l.textsWithoutSeed(combination)
+	return all, err
+}
+
+// textsWithoutSeed returns the files of a combination as they are for the seed 0, whichever seeds run.
+func (l variantLoader) textsWithoutSeed(combination experiment.Combination) (texts [][]byte, err error) {
+	values := combination.Texts()
+	values[lexer.SeedName] = "0"
+	files, err := scenario.Substitute(l.name, scenario.IsPlayerConfig(l.name), values)
+	if err != nil {
+		return nil, err
+	}
+	names := files.Names()
+	sorting.Sort(names)
+	for _, name := range names {
+		text, err := files.Open(name)
+		if err != nil {
+			return nil, err
+		}
+		texts = append(texts, text)
+	}
+	return texts, nil
+}
+
+func (l variantLoader) load(combination experiment.Combination, seed uint64) (*experiment.Variant, error) {
+	values := combination.Texts()
+	values[lexer.SeedName] = strconv.FormatUint(seed, 10)
 	team, hasTeam := values[experiment.TeamParameter]
 	delete(values, experiment.TeamParameter) // it is no ${NAME}
 	files, err := cmdconfig.Substitute(l.env, l.name, scenario.IsPlayerConfig(l.name), values)

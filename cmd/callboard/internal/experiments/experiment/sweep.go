@@ -45,9 +45,6 @@ func New(c Config) (*Sweep, error) {
 	if c.Duration <= 0 || len(c.Seeds) == 0 {
 		return nil, errors.New("an experiment needs a duration and a seed")
 	}
-	if c.Plan != nil && len(c.Teams) > 0 {
-		return nil, fmt.Errorf("--team cannot change the robots of a Player configuration; run its world, %s, instead", c.Scenario.World.File)
-	}
 	if len(c.Variants) == 0 {
 		c.Variants = []*Variant{{Scenario: c.Scenario, Plan: c.Plan, Layout: c.Layout}}
 	}
@@ -97,7 +94,7 @@ func (s *Sweep) prepareVariant(variant *Variant, store *folder.Store) (*Experime
 		if e.files, err = variant.Scenario.Stored(); err != nil {
 			return nil, err
 		}
-		e.filesSum = sumFiles(e.files)
+		e.filesSum = variant.checksum(e.files)
 	}
 	return e, nil
 }
@@ -205,12 +202,13 @@ func (s *Sweep) jobs() iter.Seq2[job, error] {
 			if combination > 0 && s.teamOf(combination) != s.teamOf(combination-1) {
 				clear(prepared)
 			}
-			e, err := s.experimentOf(combination, prepared)
-			if err != nil {
-				yield(job{}, err)
-				return
-			}
+			variant := s.config.variantOf(combinationAt(s.axes, combination))
 			for i, seed := range s.config.Seeds {
+				e, err := s.experimentOf(combination, variant.forSeed(seed), prepared)
+				if err != nil {
+					yield(job{}, err)
+					return
+				}
 				if !yield(job{index: combination*len(s.config.Seeds) + i, experiment: e, seed: seed}, nil) {
 					return
 				}
@@ -220,17 +218,15 @@ func (s *Sweep) jobs() iter.Seq2[job, error] {
 }
 
 // experimentOf returns the experiment of a combination. prepared caches those of its team.
-func (s *Sweep) experimentOf(combination int, prepared map[*Variant]*Experiment) (_ *Experiment, err error) {
+func (s *Sweep) experimentOf(combination int, variant *Variant, prepared map[*Variant]*Experiment) (_ *Experiment, err error) {
 	team := s.teamOf(combination)
-	values := combinationAt(s.axes, combination)
-	variant := s.config.variantOf(values)
 	if prepared[variant] == nil {
 		if prepared[variant], err = s.prepareTeam(variant, team); err != nil {
 			return nil, variant.explain(err)
 		}
 	}
 	e := *prepared[variant]
-	e.config.combination = values
+	e.config.combination = combinationAt(s.axes, combination)
 	e.files = s.smallest[variant].files
 	e.filesSum = s.smallest[variant].filesSum
 	e.clips = s.smallest[variant].clips

@@ -14,7 +14,8 @@ type Variant struct {
 	Scenario *scenario.Scenario
 	Plan     *simdriver.Plan   // nil without a Player configuration
 	Layout   *stage.Layout     // nil without Config.Stage
-	Values   map[string]string // that the files use, by name
+	Values   map[string]string // that the files use, by name, without the seed
+	Seeded   *SeededFiles      // nil unless the files use the seed
 }
 
 // Combinations returns all combinations of some variables. The last variable changes fastest.

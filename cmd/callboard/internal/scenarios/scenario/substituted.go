@@ -32,6 +32,9 @@ func Substitute(name string, isPlayerConfig bool, values map[string]string) (*Su
 	valueOf := func(p lexer.Placeholder) string {
 		value, isGiven := values[p.Name]
 		switch {
+		case !isGiven && p.Name == lexer.SeedName:
+			problems.Errorf(p.Pos, "%s", p.Unset())
+			return "0"
 		case !isGiven:
 			problems.Errorf(p.Pos, "${%[1]s} has no value; expected --vary %[1]s=LIST%[2]s", p.Name, suggestName(p.Name, values))
 			return "0" // lets the parser reach the later includes
