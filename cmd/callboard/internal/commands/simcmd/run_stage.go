@@ -79,12 +79,7 @@ func warnOfStage(env *cmdutil.Env, plan *experiment.Config) {
 	if !plan.Stage.HasDisplay() {
 		env.Say(env.Stderr, "warning: there is no display, and Stage without its window ignores real time, so commands arrive many steps late; install Xvfb")
 	}
-	if len(plan.Seeds) == 1 {
-		return
-	}
-	for _, variant := range plan.Variants {
-		_ = env.Problems(env.Fresh(stagecfg.Unseeded(variant.Scenario.World))) // only warnings
-	}
+	_ = env.Problems(env.Fresh(plan.Unseeded(stagecfg.AllVersions))) // only warnings; the sweep adds those of one version
 }
 
 // isDriven reports whether anything drives the robots.

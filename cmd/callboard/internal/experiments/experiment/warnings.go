@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"callboard/cmd/callboard/internal/experiments/clips"
+	"callboard/cmd/callboard/internal/scenarios/stagecfg"
+	"callboard/internal/problem"
 )
 
 // maxWarnings bounds the warnings of single trials that a sweep repeats.
@@ -74,11 +76,41 @@ func (w *warnings) mergeFilling(text string) bool {
 	return false
 }
 
+// Unseeded warns of random numbers that some versions of Stage repeat, unless each seed has its own layout.
+func (c *Config) Unseeded(version stagecfg.Version) (all problem.List) {
+	if len(c.Seeds) == 1 || c.Scatter {
+		return nil
+	}
+	for _, variant := range c.Variants {
+		if variant.Seeded != nil {
+			continue
+		}
+		for _, warning := range stagecfg.UnseededIn(variant.Scenario.World, version) {
+			if !slices.Contains(all, warning) {
+				all = append(all, warning)
+			}
+		}
+	}
+	return all
+}
+
+func (w *warnings) ofStageVersion() []string {
+	if w.config.Stage == nil {
+		return nil
+	}
+	version, isKnown := w.config.Stage.Version()
+	if !isKnown {
+		return nil
+	}
+	return warningTexts(w.config.Unseeded(version))
+}
+
 func (w *warnings) list() []string {
 	all := slices.Clone(w.ofSettings)
 	if w.deletedClips > 0 {
 		all = append(all, clips.Deleted(w.deletedClips))
 	}
+	all = append(all, w.ofStageVersion()...)
 	all = append(all, w.ofTrials...)
 	if w.omitted > 0 {
 		all = append(all, fmt.Sprintf("%d more are not shown; --json without --summary or --per-robot lists the warnings of each run", w.omitted))

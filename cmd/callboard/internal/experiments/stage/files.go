@@ -24,6 +24,10 @@ func (l *Layout) source(open playercfg.Open, d *display) (*instances.Source, err
 	// A camera renders into the window.
 	hasCamera := slices.ContainsFunc(l.world.All(), func(m *worldfile.Model) bool { return m.Type == "camera" })
 	option, replacement := l.windowOption(d.exists)
+	ending := realTime
+	if dependsOnVersion(l.world) {
+		ending += versionProbe
+	}
 	return instances.Read(func(name string) ([]byte, error) {
 		text, err := open(name)
 		switch {
@@ -34,9 +38,9 @@ func (l *Layout) source(open playercfg.Open, d *display) (*instances.Source, err
 		case name != l.world.File:
 			return text, nil
 		case d.isVirtual() && !hasCamera:
-			return slices.Concat([]byte(smallWindow), text, []byte(realTime)), nil
+			return slices.Concat([]byte(smallWindow), text, []byte(ending)), nil
 		}
-		return slices.Concat(text, []byte(realTime)), nil
+		return slices.Concat(text, []byte(ending)), nil
 	}, l.file.Name)
 }
 

@@ -35,6 +35,7 @@ type Launcher struct {
 	display display
 	seeds   seedGate
 	ports   *portPool
+	version versionWatch
 }
 
 // NewLauncher finds Player and a display. It starts nothing.
@@ -103,6 +104,7 @@ func (l *Launcher) start(w *World) error {
 			w.seeded()
 		}
 		w.watchLoading(output)
+		l.version.watch(output)
 	})
 	w.reading.Go(w.watchProcess)
 	if err := w.connect(func(port int) int { return ports[slices.Index(source.Ports(), port)] }); err != nil {
@@ -110,6 +112,9 @@ func (l *Launcher) start(w *World) error {
 	}
 	if err := w.awaitReadings(); err != nil {
 		return w.explain(err)
+	}
+	if dependsOnVersion(w.config.Layout.world) {
+		l.version.hasLoaded.Store(true)
 	}
 	return nil
 }
