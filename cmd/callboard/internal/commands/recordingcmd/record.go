@@ -173,7 +173,7 @@ func recordFrom(ctx context.Context, env *cmdutil.Env, c *cli.Context, r *record
 		r.Servers = append(r.Servers, recorder.Server{
 			Dial:    env.Dialer(),
 			Address: player.Address, Robot: player.Robot, Robots: player.Robots, World: player.World, Devices: player.Devices,
-			Settings: player.Settings, Simulation: player.Simulation, OpenTimeout: time.Duration(player.OpenTimeout * float64(time.Second)),
+			Ports: player.Ports, Settings: player.Settings, Simulation: player.Simulation, OpenTimeout: time.Duration(player.OpenTimeout * float64(time.Second)),
 		})
 	}
 	r.World, err = worldmap.Stored(s, r.Logger)

@@ -22,6 +22,11 @@ func (w *World) Handle(robot int, h player.Header, body any) (answer any, ok boo
 	if h.Interf == player.InterfaceSimulation {
 		return w.apply(w.simulation, h, body)
 	}
+	for _, d := range w.robots[robot] {
+		if bare(d.alias) == bare(h.Addr) {
+			return w.apply(d, h, body)
+		}
+	}
 	return w.apply(w.robots[robot][0].connection.byAddr[bare(h.Addr)], h, body)
 }
 

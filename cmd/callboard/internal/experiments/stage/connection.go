@@ -22,6 +22,7 @@ const dialPause = 20 * time.Millisecond
 type device struct {
 	connection  *connection
 	addr        player.Addr // with the port of the original configuration, so that all runs record alike
+	alias       player.Addr // that rules, controllers and recordings know it by
 	driver      string
 	model       string // that a simulated device is on
 	robot       int    // an index in World.Robots, or -1
@@ -84,8 +85,11 @@ func (c *connection) Changed(from client.Device) {
 		return
 	}
 	described := &player.Device{
-		Addr: d.addr, Robot: c.robotOf(d.addr), World: c.world.config.World, Driver: from.Driver,
+		Addr: d.alias, Robot: c.robotOf(d.addr), World: c.world.config.World, Driver: from.Driver,
 		Geometry: from.Geometry, Config: from.Config, Annotation: from.Annotation,
+	}
+	if d.alias != d.addr { // the annotator of another port may take it for the base
+		described.Annotation.Base = false
 	}
 	d.described.Store(described)
 	d.isDormant.Store(from.Dormant)

@@ -29,6 +29,7 @@ type Layout struct {
 type provided struct {
 	port   int
 	addr   player.Addr
+	alias  player.Addr // with a port; see playercfg.Robot.Alias
 	driver string
 	model  string
 	robot  int // an index in Layout.Robots, or -1
@@ -41,16 +42,14 @@ func NewLayout(file *playercfg.File, world *worldfile.World) (*Layout, error) {
 		return nil, fmt.Errorf("%s has no simulation device on a fixed port, and Stage does not advance without one; add provides [\"simulation:0\"] to the driver with the worldfile", file.Name)
 	}
 	robotOf := map[playercfg.Address]int{}
+	aliases := map[playercfg.Address]playercfg.Address{}
 	for _, robot := range file.Robots() {
 		if !hasBase(file, robot) {
 			l.Warnings = append(l.Warnings, fmt.Sprintf("%s has no position2d of Stage, so rules, measures and recordings leave out its devices", robot.Name))
 			continue
 		}
 		for _, address := range robot.Devices {
-			if address.Port != robot.Port {
-				l.Warnings = append(l.Warnings, fmt.Sprintf("%s: %s is not on the port of %s's base, so rules, measures and recordings leave it out", address.Pos, address, robot.Name))
-				continue
-			}
+			aliases[address] = robot.Alias(address)
 			robotOf[address] = len(l.Robots)
 		}
 		l.Robots = append(l.Robots, robot.Name)
@@ -59,7 +58,7 @@ func NewLayout(file *playercfg.File, world *worldfile.World) (*Layout, error) {
 		return nil, fmt.Errorf("%s has no robots; expected a driver \"stage\" that provides a position2d on a fixed port", file.Name)
 	}
 	for _, driver := range file.Drivers {
-		l.addDevices(driver, robotOf)
+		l.addDevices(driver, robotOf, aliases)
 	}
 	l.warnOfUnserved()
 	return l, nil
@@ -74,7 +73,7 @@ func hasBase(file *playercfg.File, robot playercfg.Robot) bool {
 	})
 }
 
-func (l *Layout) addDevices(driver *playercfg.Driver, robotOf map[playercfg.Address]int) {
+func (l *Layout) addDevices(driver *playercfg.Driver, robotOf map[playercfg.Address]int, aliases map[playercfg.Address]playercfg.Address) {
 	for _, address := range driver.Provides {
 		interf, known := address.Code()
 		if !known || address.Port == 0 {
@@ -85,8 +84,10 @@ func (l *Layout) addDevices(driver *playercfg.Driver, robotOf map[playercfg.Addr
 		if !isOwned {
 			robot = -1
 		}
+		alias := cmp.Or(aliases[address], address)
 		l.devices = append(l.devices, provided{
 			port: address.Port, addr: player.Addr{Interf: interf, Index: address.Index}, driver: driver.Name, model: driver.Text("model", 0, ""), robot: robot,
+			alias: player.Addr{Robot: uint32(alias.Port), Interf: interf, Index: alias.Index},
 		})
 	}
 }

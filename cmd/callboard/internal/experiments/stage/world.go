@@ -67,7 +67,7 @@ func newWorld(ctx context.Context, c Config) *World {
 	}
 	w.ctx, w.cancel = context.WithCancel(ctx)
 	for _, p := range c.Layout.devices {
-		d := &device{connection: w.connectionOf(p.port), addr: p.addr, driver: p.driver, model: p.model, robot: p.robot, isSimulated: p.driver == stageDriver}
+		d := &device{connection: w.connectionOf(p.port), addr: p.addr, alias: p.alias, driver: p.driver, model: p.model, robot: p.robot, isSimulated: p.driver == stageDriver}
 		d.addr.Robot = uint32(p.port)
 		d.connection.devices = append(d.connection.devices, d)
 		d.connection.byAddr[p.addr] = d
