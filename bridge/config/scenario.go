@@ -151,6 +151,7 @@ func ParseScenario(name string, text []byte) (Scenario, problem.List) {
 		if c.Limits.Memory == 0 {
 			c.Limits.Memory = max(DefaultMemory(), minMemory)
 		}
+		problems = append(problems, dropCrossedZones(c.Zones)...)
 		k := &checks{c: c}
 		k.limits()
 		k.robotTables()

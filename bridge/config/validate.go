@@ -17,7 +17,6 @@ import (
 	"callboard/internal/certdates"
 	"callboard/internal/problem"
 	"callboard/internal/safefile"
-	"callboard/internal/sorting"
 	"callboard/player/iface"
 )
 
@@ -400,31 +399,6 @@ func (k *checks) gateway(address string) {
 			k.say("gateway.listen", fmt.Sprintf("uses ports %d to %d, one for each robot, and %d is %s; expected ports that do not overlap", first, last, n, other.key))
 		}
 	}
-}
-
-func (k *checks) zones() {
-	for _, name := range sorting.Keys(k.c.Zones) {
-		key, polygon := join("zones", name), k.c.Zones[name]
-		switch {
-		case name == "":
-			k.say(key, "has no name; expected one")
-		case len(polygon) < 3:
-			k.say(key, fmt.Sprintf("has %d points; expected a polygon of 3 or more", len(polygon)))
-		case area(polygon) == 0:
-			k.say(key, "encloses nothing; expected a polygon with an area")
-		}
-	}
-}
-
-// area returns twice the signed area of a polygon.
-func area(polygon [][2]float64) float64 {
-	sum := 0.0
-	last := polygon[len(polygon)-1]
-	for _, p := range polygon {
-		sum += last[0]*p[1] - p[0]*last[1]
-		last = p
-	}
-	return sum
 }
 
 // maxTokenName bounds a token's name, in bytes: it goes through the network with
