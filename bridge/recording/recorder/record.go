@@ -10,6 +10,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -92,6 +93,8 @@ type Recorder struct {
 
 	answered  chan struct{} // closed when a first Player server has answered
 	answering sync.Once
+	started   chan struct{} // see Started
+	starting  sync.Once
 
 	stageWarning sync.Once
 	atlas        *simulations.Atlas
@@ -153,7 +156,7 @@ func New(c Config) (*Recorder, error) {
 		return nil, errors.New("record: neither a Player server nor a source is given")
 	}
 	r := &Recorder{
-		config: c, log: c.Logger, disk: newDisk(c.Closed), answered: make(chan struct{}), sessions: map[string]*session{}, told: map[player.Interface]bool{},
+		config: c, log: c.Logger, disk: newDisk(c.Closed), answered: make(chan struct{}), started: make(chan struct{}), sessions: map[string]*session{}, told: map[player.Interface]bool{},
 	}
 	r.atlas = simulations.New(simulations.Config{Servers: r.serversWithoutWorld, Logger: c.Logger})
 	for _, s := range c.Servers {
@@ -267,8 +270,19 @@ func (r *Recorder) awaitAnswer(ctx context.Context) error {
 			return ErrNoAnswer
 		}
 		r.locked(r.markUnanswered)
+		r.starting.Do(func() { close(r.started) })
 	}
 	return nil
+}
+
+// Started returns a channel that is closed once every Player server is being recorded, or some are and Answer has passed.
+func (r *Recorder) Started() <-chan struct{} { return r.started }
+
+// noteAnswer follows the records that begin a server's session.
+func (r *Recorder) noteAnswer() {
+	if !slices.ContainsFunc(r.sources, func(s *source) bool { return !s.hasAnswered.Load() }) {
+		r.starting.Do(func() { close(r.started) })
+	}
 }
 
 // hasAnswer reports whether a Player server has answered.

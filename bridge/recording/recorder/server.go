@@ -139,6 +139,7 @@ func (o *source) describe(d client.Device) *player.Device {
 func (o *source) Up(devices []client.Device) {
 	o.redial.Connected()
 	o.hasAnswered.Store(true)
+	defer o.recorder.noteAnswer()
 	o.told = false
 	if o.simulationOnly {
 		return

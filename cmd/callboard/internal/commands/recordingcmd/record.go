@@ -27,7 +27,7 @@ func Record(env *cmdutil.Env) cmdutil.Command {
 	duration, rotateTime, rotateSize, timeout := cmdutil.Seconds(), cmdutil.Seconds(), cmdutil.ByteCount(), cmdutil.Seconds()
 	timeout.Value, timeout.Text = 5*time.Second, "5"
 	return cmdutil.Command{
-		Name: "record", Summary: "record data from Player servers or a broker",
+		Name: "record", Summary: "record data from Player servers or a broker", Args: "[-- COMMAND…]",
 		About: `Records Player servers (--player, --player-cfg) or a broker (--broker) to the file
 given by -o. A Player log (.log) can be replayed by Player's readlog driver. It rounds
 values to three decimals, which can affect conditions. MCAP (.mcap) stores exact values
@@ -35,6 +35,9 @@ and opens in Foxglove and Lichtblick. Both store robot names, device geometry an
 
 The world, zones and settings are saved too, so that query and view need no flags:
 inside an MCAP file, or as lab.world.zip next to lab.log.
+
+With a COMMAND, record starts it once it records, and ends when it exits. If the command
+fails, record keeps the file and exits with status 1. The command has no standard input.
 
 With --rotate-size or --rotate-time, recording continues in lab-2.log, lab-3.log and
 so on. Each file is self-contained. A crash loses at most the last 0.25 s. The command
@@ -50,6 +53,7 @@ lost. In all these cases, record keeps the file and exits with status 1.`,
 			"callboard worlds export cave && callboard record -o lab.mcap --player-cfg cave.cfg --duration 10m",
 			"callboard record -o lab.mcap --player localhost:6665 --device laser --device 'position*'",
 			"callboard record -o lab.mcap --broker ws://127.0.0.1:8800/ws --rotate-size 1GB",
+			"callboard record -o lab.mcap --player r0=localhost:6665 -- sleep 2",
 		},
 		Flags: slices.Concat([]cli.Flag{
 			&cli.StringFlag{Name: "o", Aliases: []string{"output"}, Usage: "`FILE` to write, .log or .mcap"},
@@ -67,12 +71,16 @@ lost. In all these cases, record keeps the file and exits with status 1.`,
 			&cli.BoolFlag{Name: "plain", Usage: "omit visualization messages from MCAP"},
 		}, cmdutil.LogFlags("warn")),
 		Run: func(ctx context.Context, c *cli.Context) error {
-			_, logger, err := env.Begin(c, 0, 0, "")
+			logger, err := env.Logger(c)
 			if err != nil {
 				return err
 			}
 			if c.String("o") == "" {
 				return cmdutil.Usagef("-o FILE missing, expected the file to write, such as lab.log or lab.mcap")
+			}
+			command := recordedCommand(c.Args().Slice())
+			if err := command.check(); err != nil {
+				return err
 			}
 			devices := cmdutil.TextsOf(c, "device")
 			for _, pattern := range devices {
@@ -89,8 +97,9 @@ lost. In all these cases, record keeps the file and exits with status 1.`,
 			if err != nil {
 				return err
 			}
+			var started <-chan struct{}
 			if c.IsSet("broker") {
-				if err := recordBroker(ctx, env, c, &r, devices); err != nil {
+				if started, err = recordBroker(ctx, env, c, &r, devices); err != nil {
 					return err
 				}
 			}
@@ -106,13 +115,24 @@ lost. In all these cases, record keeps the file and exits with status 1.`,
 			if err != nil {
 				return err
 			}
-			stop := showProgress(env, running)
-			err = running.Run(ctx)
-			stop()
+			if started == nil {
+				started = running.Started()
+			}
+			var commandErr error
+			if len(command) > 0 {
+				err, commandErr = command.runDuring(ctx, env, started, running.Run)
+			} else {
+				stop := showProgress(env, running)
+				err = running.Run(ctx)
+				stop()
+			}
 			if errors.Is(err, recorder.ErrNoAnswer) {
 				return fmt.Errorf("%w at %s; is one running there? (callboard sim, or player FILE.cfg)", err, addresses(r.Servers))
 			}
 			sumUpRecording(env, running.Status(), running.Losses())
+			if err == nil && commandErr != nil {
+				return fmt.Errorf("the recording is kept, but %w", commandErr)
+			}
 			if err == nil && c.IsSet("broker") && running.Status().Messages == 0 {
 				return explainEmptyRecording(ctx, env, c, logger, running.Status())
 			}

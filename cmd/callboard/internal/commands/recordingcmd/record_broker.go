@@ -23,29 +23,29 @@ func recordBrokerFlags() []cli.Flag {
 	}, cmdclient.Flags()[1:])
 }
 
-// recordBroker makes a broker what the recording comes from.
-func recordBroker(ctx context.Context, env *cmdutil.Env, c *cli.Context, r *recorder.Config, devices []string) error {
+// recordBroker makes a broker what the recording comes from. started is closed once its readings are recorded.
+func recordBroker(ctx context.Context, env *cmdutil.Env, c *cli.Context, r *recorder.Config, devices []string) (started <-chan struct{}, err error) {
 	config, err := cmdclient.Connection(env, c, r.Logger)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	var given *recording.World
 	if name := c.String("world"); name != "" {
 		s, err := cmdconfig.Resolve(env, scenario.Inputs{World: name})
 		if err != nil {
-			return err
+			return nil, err
 		}
 		if given, err = s.Stored(); err != nil {
-			return err
+			return nil, err
 		}
 	}
 	client, err := cmdclient.Dial(ctx, config)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if r.World, err = brokerfeed.Files(ctx, client, config, cmdutil.TextsOf(c, "robot"), given, r.Logger); err != nil {
 		client.Close()
-		return err
+		return nil, err
 	}
 	feed := brokerfeed.NewFeed(client, brokerfeed.Subscriptions(r.Output, cmdutil.TextsOf(c, "robot"), devices), r.Logger)
 	r.Source = func(ctx context.Context, put func(*recording.Record)) error {
@@ -53,5 +53,5 @@ func recordBroker(ctx context.Context, env *cmdutil.Env, c *cli.Context, r *reco
 		defer end()
 		return feed.RunUntil(ctx, drain, put)
 	}
-	return nil
+	return feed.Started(), nil
 }

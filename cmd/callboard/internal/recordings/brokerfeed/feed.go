@@ -19,9 +19,12 @@ func NewFeed(client *callboard.Client, asked []callboard.Subscription, log *slog
 	return &Feed{source: &brokerSource{
 		client: client, asked: asked, log: log,
 		robots: map[string]*brokerRobot{}, told: map[player.Interface]bool{}, received: map[string]uint64{},
-		histories: map[string]*sourceHistory{},
+		histories: map[string]*sourceHistory{}, started: make(chan struct{}),
 	}}
 }
+
+// Started returns a channel that is closed once the feed has subscribed.
+func (f *Feed) Started() <-chan struct{} { return f.source.started }
 
 // RunUntil supplies records until ctx ends. It then waits for the readings that are in flight,
 // at most until drain ends, and records which robots' data is missing.

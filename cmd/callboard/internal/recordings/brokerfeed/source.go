@@ -41,6 +41,8 @@ type brokerSource struct {
 	robots map[string]*brokerRobot
 	told   map[player.Interface]bool // interfaces of which something was left out
 
+	started chan struct{} // see Feed.Started
+
 	servers  servers
 	received map[string]uint64 // the last number of each source that a broker has named
 
@@ -87,6 +89,7 @@ func (b *brokerSource) run(ctx context.Context) error {
 	if err := b.askForCurrentEvents(ctx); err != nil {
 		return err
 	}
+	close(b.started)
 	return b.follow(ctx, events)
 }
 
