@@ -15,6 +15,8 @@ type Trial struct {
 	Outcome  string   `json:"outcome,omitempty"`  // as run reported it
 	Warnings []string `json:"warnings,omitempty"` // about the controller and the simulator
 	Sweep    Sweep    `json:"sweep,omitzero"`
+	// Sources are checksums of the world and configuration files before their ${NAME} were replaced, by name.
+	Sources map[string]string `json:"sources,omitempty"`
 
 	Result json.RawMessage `json:"result,omitempty"` // as run needs it to resume a sweep
 }

@@ -2,6 +2,7 @@ package recordingcmd
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 
 	"callboard/bridge/recording"
@@ -22,9 +23,10 @@ type study struct {
 
 // recordedExperiment is the runs of one experiment.
 type recordedExperiment struct {
-	sweep  recording.Sweep
-	runs   []recordedResult
-	filled map[string]bool // the worlds and combinations that have a checksum
+	sweep   recording.Sweep
+	runs    []recordedResult
+	filled  map[string]bool   // the worlds and combinations that have a checksum
+	sources map[string]string // of all its runs
 }
 
 type recordedResult struct {
@@ -43,21 +45,32 @@ func (s *study) add(file string, trial *recording.Trial, outcome experiment.Outc
 		s.numbers = map[string]int{}
 	}
 	if s.numbers[trial.Experiment] == 0 {
-		s.numbers[trial.Experiment] = s.place(trial.Sweep, fmt.Sprintf("%q %q", result.World, result.Combination))
+		s.numbers[trial.Experiment] = s.place(trial, fmt.Sprintf("%q %q", result.World, result.Combination))
 	}
 	e := s.experiments[s.numbers[trial.Experiment]-1]
 	e.runs = append(e.runs, recordedResult{result, file})
 }
 
 // place returns the number of the experiment that takes a new checksum of a world and combination.
-func (s *study) place(sweep recording.Sweep, slot string) int {
-	i := slices.IndexFunc(s.experiments, func(e *recordedExperiment) bool { return e.sweep.Settings == sweep.Settings && !e.filled[slot] })
+func (s *study) place(trial *recording.Trial, slot string) int {
+	i := slices.IndexFunc(s.experiments, func(e *recordedExperiment) bool { return e.fits(trial) && !e.filled[slot] })
 	if i < 0 {
 		i = len(s.experiments)
-		s.experiments = append(s.experiments, &recordedExperiment{sweep: sweep, filled: map[string]bool{}})
+		s.experiments = append(s.experiments, &recordedExperiment{sweep: trial.Sweep, filled: map[string]bool{}, sources: map[string]string{}})
 	}
 	s.experiments[i].filled[slot] = true
+	maps.Copy(s.experiments[i].sources, trial.Sources)
 	return i + 1
+}
+
+// fits reports whether a run has the experiment's settings, and none of its files was edited in between.
+func (e *recordedExperiment) fits(trial *recording.Trial) bool {
+	for name, sum := range trial.Sources {
+		if known, found := e.sources[name]; found && known != sum {
+			return false
+		}
+	}
+	return e.sweep.Settings == trial.Sweep.Settings
 }
 
 func (s *study) hasSeveral() bool { return len(s.experiments) > 1 }

@@ -48,8 +48,8 @@ may then be an event loop, which may exit early with status 0.
 
 --stage runs a .cfg on real Stage instead, with its plug-ins and drivers: one player
 process for each run, on free ports, at real speed, and on a virtual display if Xvfb is
-installed. Stage takes its seed from the clock, so no run repeats exactly. --wander,
---scatter, --team and --fault need the built-in simulator.
+installed. Stage takes its seed from the clock, so no run repeats exactly. --wander
+and --fault need the built-in simulator.
 
 A recording (Player, CARMEN, ROS bag or MCAP) can take the place of the world. The
 controller then gets each of its steps, commands move nothing, and the run ends with the
@@ -64,6 +64,7 @@ or sends NaN (invalid). Collisions are counted by the simulator, whatever the se
 
 --team and --vary make a sweep: every combination of their values runs on every seed.
 --vary sets a variable of the controller, and replaces ${NAME} in the world and .cfg.
+${CALLBOARD_SEED} there is the seed.
 --summary then prints means and 95 % confidence intervals for each combination.
 The time to an --eventually is that of a run's last robot. Its mean is over the runs that
 arrived; the others are counted apart.

@@ -106,7 +106,7 @@ func (l variantLoader) load(combination experiment.Combination, seed uint64) (*e
 	if err != nil {
 		return nil, err
 	}
-	variant := &experiment.Variant{Values: maps.Clone(files.Used())}
+	variant := &experiment.Variant{Values: maps.Clone(files.Used()), Sources: files.Checksums()}
 	if hasTeam {
 		variant.Values[experiment.TeamParameter] = team
 	}

@@ -12,7 +12,7 @@ import (
 func (e *Experiment) describe(t *trial, r *Result) *recording.Trial {
 	return &recording.Trial{
 		World: r.World, Seed: r.Seed, Parameters: r.Parameters, Experiment: e.checksum(), Digest: r.Digest, Robots: t.robots,
-		Outcome: string(r.Outcome), Warnings: t.warnings, Sweep: e.config.Describe(), Result: encodeResult(&e.config, r),
+		Outcome: string(r.Outcome), Warnings: t.warnings, Sweep: e.config.Describe(), Sources: e.sources, Result: encodeResult(&e.config, r),
 	}
 }
 

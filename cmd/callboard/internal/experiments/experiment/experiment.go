@@ -91,7 +91,8 @@ type Experiment struct {
 	config   Config
 	files    *recording.World // attached to recordings; nil without recordings and clips
 	filesSum []byte
-	clips    *clips.Writer // nil unless a rule records
+	sources  map[string]string // see recording.Trial
+	clips    *clips.Writer     // nil unless a rule records
 	warnings []string
 	floor    *floor          // nil if no robot is scattered
 	beside   []server.Driver // on each port of a Player program

@@ -229,6 +229,7 @@ func (s *Sweep) experimentOf(combination int, variant *Variant, prepared map[*Va
 	e.config.combination = combinationAt(s.axes, combination)
 	e.files = s.smallest[variant].files
 	e.filesSum = s.smallest[variant].filesSum
+	e.sources = variant.Sources
 	e.clips = s.smallest[variant].clips
 	e.stepped = stepCounter{&s.done, int64(max(team, 1))}
 	return &e, nil

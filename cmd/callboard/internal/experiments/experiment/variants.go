@@ -16,6 +16,7 @@ type Variant struct {
 	Layout   *stage.Layout     // nil without Config.Stage
 	Values   map[string]string // that the files use, by name, without the seed
 	Seeded   *SeededFiles      // nil unless the files use the seed
+	Sources  map[string]string // see recording.Trial
 }
 
 // Combinations returns all combinations of some variables. The last variable changes fastest.

@@ -1,7 +1,10 @@
 package scenario
 
 import (
+	"fmt"
+	"hash/crc32"
 	"maps"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -19,12 +22,13 @@ type Substituted struct {
 	texts map[string][]byte // by the name under which the loaders open them
 	world string            // its file
 	used  map[string]string // values by name
+	sums  map[string]string // see Checksums
 }
 
 // Substitute reads a Player configuration or a world. Its error is an *Error with the placeholders
 // that have no usable value. It leaves other problems to the caller, who loads the files through Open.
 func Substitute(name string, isPlayerConfig bool, values map[string]string) (*Substituted, error) {
-	s := &Substituted{texts: map[string][]byte{}, used: map[string]string{}}
+	s := &Substituted{texts: map[string][]byte{}, used: map[string]string{}, sums: map[string]string{}}
 	if _, isBundled := bundled.Find(name); isBundled && !isPlayerConfig {
 		return s, nil
 	}
@@ -56,6 +60,7 @@ func Substitute(name string, isPlayerConfig bool, values map[string]string) (*Su
 		if err != nil {
 			return nil, err
 		}
+		s.sums[filepath.Base(file)] += fmt.Sprintf("%08x", crc32.ChecksumIEEE(data))
 		s.texts[file] = []byte(lexer.Substitute(file, string(data), valueOf))
 		return s.texts[file], nil
 	}
@@ -96,6 +101,9 @@ func (s *Substituted) World() string { return s.world }
 
 // Used returns the values that the files use, by name. The caller must not modify it.
 func (s *Substituted) Used() map[string]string { return s.used }
+
+// Checksums returns those of the files before any replacement, by their names without folders. The caller must not modify it.
+func (s *Substituted) Checksums() map[string]string { return s.sums }
 
 // FormatValues returns text such as "MAP=cave SPEED=0.3".
 func FormatValues(values map[string]string) string {
