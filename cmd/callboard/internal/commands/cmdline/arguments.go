@@ -157,7 +157,8 @@ func ArrangeAll(app *cli.App, arguments []string) ([]string, error) {
 	return append([]string{name}, arranged...), nil
 }
 
-// arrangeCommand returns the arguments of a command, its name left out.
+// arrangeCommand returns the arguments of a command, its name left out. A command whose usage
+// is "[-- …]" takes positional arguments only after "--".
 func arrangeCommand(command *cli.Command, arguments []string) ([]string, error) {
 	if len(command.Subcommands) > 0 {
 		at, err := commandAt(command.Flags, command.Subcommands, arguments)
@@ -177,7 +178,19 @@ func arrangeCommand(command *cli.Command, arguments []string) ([]string, error) 
 	if err == nil && (slices.Contains(flags, "--help") || slices.Contains(flags, "--h")) {
 		return []string{"--help"}, nil // whatever else is asked for
 	}
+	if strings.HasPrefix(command.ArgsUsage, "[-- ") && len(positional) > countAfterDashes(arguments) {
+		return nil, cmdutil.Usagef("unexpected argument %q", positional[0]) // it must not run as a program
+	}
 	return append(append(flags, "--"), positional...), err
+}
+
+// countAfterDashes returns the number of arguments after the first "--".
+func countAfterDashes(arguments []string) int {
+	at := slices.Index(arguments, "--")
+	if at < 0 {
+		return 0
+	}
+	return len(arguments) - at - 1
 }
 
 // commandAt finds a command's name: the first argument that is neither a flag
