@@ -141,7 +141,7 @@ func (in *interpreter) text(e *Entity, name, otherwise string) string {
 func (in *interpreter) value(p *Property, i int) float64 {
 	v, whole := lexer.Float(p.Values[i])
 	if !whole {
-		in.Warnf(p.Pos, "%q in %s is not a number; it counts as %v, as in Stage", problem.Short(p.Values[i]), p.Name, v)
+		in.Warnf(p.Pos, "%q in %s is not a number; it counts as %v, as in Stage 4.3", problem.Short(p.Values[i]), p.Name, v)
 	}
 	if math.Abs(v) > 1e12 || math.IsInf(v, 0) {
 		in.Errorf(p.Pos, "%s of %s is too large", problem.Short(p.Values[i]), p.Name)
