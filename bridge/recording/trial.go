@@ -7,7 +7,7 @@ type Trial struct {
 	World      string         `json:"world"`
 	Seed       uint64         `json:"seed"`
 	Parameters map[string]any `json:"parameters"` // of a sweep: a number for "team", and strings
-	Experiment string         `json:"experiment"` // a checksum of the settings, without the seed
+	Experiment string         `json:"experiment"` // a checksum of the settings, parameters and files of this run
 	Digest     string         `json:"digest"`     // a checksum of the readings
 	Robots     []Motion       `json:"robots"`
 
@@ -15,10 +15,23 @@ type Trial struct {
 	Outcome  string   `json:"outcome,omitempty"`  // as run reported it
 	Warnings []string `json:"warnings,omitempty"` // about the controller and the simulator
 	Sweep    Sweep    `json:"sweep,omitzero"`
-	// Sources are checksums of the world and configuration files before their ${NAME} were replaced, by name.
-	Sources map[string]string `json:"sources,omitempty"`
+	Sources  Sources  `json:"sources,omitempty"`
 
 	Result json.RawMessage `json:"result,omitempty"` // as run needs it to resume a sweep
+}
+
+// Sources are checksums of the inputs of a trial: its settings, and each file before its ${NAME} were
+// replaced. A file's key is its path from the folder of the world or configuration that was run.
+type Sources map[string]string
+
+// AgreeWith reports whether each input that both have is the same.
+func (s Sources) AgreeWith(other Sources) bool {
+	for name, sum := range other {
+		if known, found := s[name]; found && known != sum {
+			return false
+		}
+	}
+	return true
 }
 
 // Sweep describes what the trials of one command have in common.

@@ -14,8 +14,8 @@ import (
 
 const experimentColumn = "experiment"
 
-// study sorts the recordings of run into experiments. An experiment has one set of settings, and
-// one checksum for each world and combination. Another checksum there means that its files differed.
+// study sorts the recordings of run into experiments. An experiment has one set of settings, one
+// version of each file, and so one checksum for each slot.
 type study struct {
 	experiments []*recordedExperiment
 	numbers     map[string]int // by checksum, from 1
@@ -25,8 +25,8 @@ type study struct {
 type recordedExperiment struct {
 	sweep   recording.Sweep
 	runs    []recordedResult
-	filled  map[string]bool   // the worlds and combinations that have a checksum
-	sources map[string]string // of all its runs
+	filled  map[string]bool   // the slots that have a checksum
+	sources recording.Sources // of all its runs
 }
 
 type recordedResult struct {
@@ -45,18 +45,27 @@ func (s *study) add(file string, trial *recording.Trial, outcome experiment.Outc
 		s.numbers = map[string]int{}
 	}
 	if s.numbers[trial.Experiment] == 0 {
-		s.numbers[trial.Experiment] = s.place(trial, fmt.Sprintf("%q %q", result.World, result.Combination))
+		s.numbers[trial.Experiment] = s.place(trial, slotOf(trial, result.Combination))
 	}
 	e := s.experiments[s.numbers[trial.Experiment]-1]
 	e.runs = append(e.runs, recordedResult{result, file})
 }
 
-// place returns the number of the experiment that takes a new checksum of a world and combination.
+// slotOf names the runs of an experiment that have the same files. Those of 0.9 and earlier, which lack Sources, did not depend on the seed.
+func slotOf(trial *recording.Trial, combination experiment.Combination) string {
+	slot := fmt.Sprintf("%q %q", trial.World, combination)
+	if trial.Sources == nil {
+		return slot
+	}
+	return fmt.Sprint(slot, " ", trial.Seed)
+}
+
+// place returns the number of the experiment that takes a new checksum of a slot.
 func (s *study) place(trial *recording.Trial, slot string) int {
 	i := slices.IndexFunc(s.experiments, func(e *recordedExperiment) bool { return e.fits(trial) && !e.filled[slot] })
 	if i < 0 {
 		i = len(s.experiments)
-		s.experiments = append(s.experiments, &recordedExperiment{sweep: trial.Sweep, filled: map[string]bool{}, sources: map[string]string{}})
+		s.experiments = append(s.experiments, &recordedExperiment{sweep: trial.Sweep, filled: map[string]bool{}, sources: recording.Sources{}})
 	}
 	s.experiments[i].filled[slot] = true
 	maps.Copy(s.experiments[i].sources, trial.Sources)
@@ -65,12 +74,7 @@ func (s *study) place(trial *recording.Trial, slot string) int {
 
 // fits reports whether a run has the experiment's settings, and none of its files was edited in between.
 func (e *recordedExperiment) fits(trial *recording.Trial) bool {
-	for name, sum := range trial.Sources {
-		if known, found := e.sources[name]; found && known != sum {
-			return false
-		}
-	}
-	return e.sweep.Settings == trial.Sweep.Settings
+	return e.sweep.Settings == trial.Sweep.Settings && e.sources.AgreeWith(trial.Sources)
 }
 
 func (s *study) hasSeveral() bool { return len(s.experiments) > 1 }

@@ -260,7 +260,7 @@ func runExperiment(ctx context.Context, env *cmdutil.Env, c *cli.Context, plan e
 		env.Say(env.Stderr, "warning: %s", warning)
 	}
 	if junit != nil {
-		if err := errors.Join(experiment.WriteJUnit(junit, plan.Scenario.Name, plan.Measures, report.cases), junit.Close()); err != nil {
+		if err := errors.Join(experiment.WriteJUnit(junit, plan.WorldName(), plan.Measures, report.cases), junit.Close()); err != nil {
 			return fmt.Errorf("--junit: %w", err)
 		}
 	}

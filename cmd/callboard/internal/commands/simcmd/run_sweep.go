@@ -112,7 +112,7 @@ func unknownAxisError(name string, axes []experiment.Variable) error {
 // savePlot draws the summaries.
 func (o *runReport) savePlot(name string) error {
 	plot := cmdresults.SummaryPlot{
-		World: o.plan.Scenario.Name, Runs: o.runs, Duration: o.plan.Duration.Seconds(), WarmUp: o.plan.WarmUp.Seconds(),
+		World: o.plan.WorldName(), Runs: o.runs, Duration: o.plan.Duration.Seconds(), WarmUp: o.plan.WarmUp.Seconds(),
 		Axes: o.plan.Axes(), Along: plottedAxis(o.flags, o.plan.Axes()), Summaries: o.summaries,
 		HasRules: len(o.rules) > 0, Measures: o.plan.Measures, Goals: o.goals, HasUntil: o.plan.Until > 0,
 	}

@@ -2,6 +2,7 @@ package simcmd
 
 import (
 	"maps"
+	"path/filepath"
 	"slices"
 	"strconv"
 
@@ -11,7 +12,6 @@ import (
 	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/internal/lexer"
 	"callboard/internal/problem"
-	"callboard/internal/sorting"
 	"callboard/player/playercfg"
 	"callboard/sim/worldfile"
 )
@@ -40,6 +40,7 @@ func runWorld(env *cmdutil.Env, name string, settings scenario.Files, plan *expe
 		plan.Variants = append(plan.Variants, variants...)
 	}
 	plan.Scenario = plan.Variants[0].Scenario
+	plan.Name = plan.Variants[0].Name
 	return nil
 }
 
@@ -53,7 +54,7 @@ type variantLoader struct {
 
 // loadSeeds returns the variant of a combination, or one for each seed if the files use that. It refuses more than limit.
 func (l variantLoader) loadSeeds(combination experiment.Combination, seeds []uint64, limit int) (all []*experiment.Variant, err error) {
-	seeded := &experiment.SeededFiles{Variants: map[uint64]*experiment.Variant{}}
+	bySeed := map[uint64]*experiment.Variant{}
 	used := map[string]string{} // by any seed, since one may name an include
 	for _, seed := range seeds {
 		variant, err := l.load(combination, seed)
@@ -68,33 +69,12 @@ func (l variantLoader) loadSeeds(combination experiment.Combination, seeds []uin
 		}
 		maps.Copy(used, variant.Values)
 		variant.Values = used
-		variant.Seeded = seeded
-		seeded.Variants[seed] = variant
+		variant.BySeed = bySeed
+		bySeed[seed] = variant
 		all = append(all, variant)
 	}
 	delete(used, lexer.SeedName)
-	seeded.Texts, err = l.textsWithoutSeed(combination)
-	return all, err
-}
-
-// textsWithoutSeed returns the files of a combination as they are for the seed 0, whichever seeds run.
-func (l variantLoader) textsWithoutSeed(combination experiment.Combination) (texts [][]byte, err error) {
-	values := combination.Texts()
-	values[lexer.SeedName] = "0"
-	files, err := scenario.Substitute(l.name, scenario.IsPlayerConfig(l.name), values)
-	if err != nil {
-		return nil, err
-	}
-	names := files.Names()
-	sorting.Sort(names)
-	for _, name := range names {
-		text, err := files.Open(name)
-		if err != nil {
-			return nil, err
-		}
-		texts = append(texts, text)
-	}
-	return texts, nil
+	return all, nil
 }
 
 func (l variantLoader) load(combination experiment.Combination, seed uint64) (*experiment.Variant, error) {
@@ -106,13 +86,17 @@ func (l variantLoader) load(combination experiment.Combination, seed uint64) (*e
 	if err != nil {
 		return nil, err
 	}
-	variant := &experiment.Variant{Values: maps.Clone(files.Used()), Sources: files.Checksums()}
+	variant := &experiment.Variant{Values: maps.Clone(files.Used()), Top: filepath.Base(l.name)}
+	if files.SeedMayNameWorld() {
+		variant.Name = scenario.WorldName(l.name)
+	}
 	if hasTeam {
 		variant.Values[experiment.TeamParameter] = team
 	}
 	if err := l.resolve(files.Open, variant); err != nil {
 		return nil, cmdconfig.WithValues(err, variant.Values)
 	}
+	variant.Sources = files.Checksums() // now with the bitmaps
 	return variant, nil
 }
 

@@ -3,6 +3,7 @@
 package experiment
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -26,9 +27,10 @@ import (
 // Config describes a sweep.
 type Config struct {
 	Scenario  *scenario.Scenario // with a world, unless there is a Recording
+	Name      string             // of the world in results; default that of Scenario
 	Recording *Recording         // if set, the trials play it instead of simulating
 	Plan      *simdriver.Plan    // of a Player configuration for that world; default none
-	Variants  []*Variant         // one fits each combination, and replaces Scenario, Plan and Layout in its trials; default those
+	Variants  []*Variant         // one fits each combination, and replaces Scenario, Name, Plan and Layout in its trials; default those
 	Stage     *stage.Launcher    // if set, the trials run on real Stage
 	Layout    *stage.Layout      // of the Player configuration, with Stage
 	Seeds     []uint64
@@ -69,6 +71,9 @@ type Config struct {
 // Measure is a named expression whose values are summarised.
 type Measure = judge.Measure
 
+// WorldName returns the name of the world in results.
+func (c *Config) WorldName() string { return cmp.Or(c.Name, c.Scenario.Name) }
+
 func (c *Config) matching() subscribe.Config {
 	m := c.Scenario.Matching()
 	if c.Recording == nil {
@@ -91,8 +96,9 @@ type Experiment struct {
 	config   Config
 	files    *recording.World // attached to recordings; nil without recordings and clips
 	filesSum []byte
-	sources  map[string]string // see recording.Trial
-	clips    *clips.Writer     // nil unless a rule records
+	sources  recording.Sources
+	obsolete []string      // the files that the recording of its trial replaces
+	clips    *clips.Writer // nil unless a rule records
 	warnings []string
 	floor    *floor          // nil if no robot is scattered
 	beside   []server.Driver // on each port of a Player program

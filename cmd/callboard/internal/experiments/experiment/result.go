@@ -66,7 +66,7 @@ type Result struct {
 }
 
 func (r *Result) identify(c *Config) {
-	r.World = c.Scenario.Name
+	r.World = c.WorldName()
 	r.Combination = c.combination
 	r.Parameters = c.combination.Values()
 }

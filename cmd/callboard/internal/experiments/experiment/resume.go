@@ -25,6 +25,8 @@ const (
 	Kept                    // it passed or failed, and does not run again
 )
 
+const otherFiles = "its world, .cfg or --config files differed"
+
 // earlierTrial is a trial in the folder of a resumed sweep.
 type earlierTrial struct {
 	state    Earlier
@@ -56,9 +58,13 @@ func (s *Sweep) readFolder() (map[int]earlierTrial, error) {
 		}
 		delete(files, stem)
 	}
+	sources := recording.Sources{}
+	for _, e := range s.smallest {
+		maps.Copy(sources, e.sources)
+	}
 	for _, stem := range sorting.Keys(files) { // of seeds and values that this sweep leaves out
 		for _, path := range files[stem] {
-			if err := s.checkOther(path); err != nil {
+			if err := s.checkOther(path, sources); err != nil {
 				return nil, err
 			}
 		}
@@ -102,7 +108,7 @@ func (e *Experiment) readEarlier(seed uint64, paths []string) (earlier earlierTr
 		case trial.Seed != seed || !hasParameters(trial, e.config.combination):
 			return earlier, fmt.Errorf("%s has the name of another run; move it out of the folder", path)
 		case trial.Experiment != e.checksum():
-			return earlier, otherExperiment(path, "its world, .cfg or --config files differed")
+			return earlier, otherExperiment(path, otherFiles)
 		case !stored.Run.Judged():
 			earlier.state = max(earlier.state, Unjudged)
 			earlier.obsolete = append(earlier.obsolete, path)
@@ -121,16 +127,26 @@ func hasParameters(trial *recording.Trial, c Combination) bool {
 }
 
 // checkOther refuses a file that the sweep would not make, unless other seeds or values would.
-func (s *Sweep) checkOther(path string) error {
+// sources are those of all its variants.
+func (s *Sweep) checkOther(path string, sources recording.Sources) error {
 	trial, err := readWholeTrial(path)
 	if trial == nil {
 		return err
 	}
-	_, err = s.config.checkSettings(path, trial)
-	return err
+	_, hasSameTop := trial.Sources[s.config.Variants[0].settingsKey()]
+	if !hasSameTop && trial.World != s.config.WorldName() {
+		return otherExperiment(path, "its world was "+trial.World)
+	}
+	if _, err := s.config.checkSettings(path, trial); err != nil {
+		return err
+	}
+	if !hasSameTop || !sources.AgreeWith(trial.Sources) {
+		return otherExperiment(path, otherFiles)
+	}
+	return nil
 }
 
-// checkSettings returns the result in a recording, unless that is of another world, or had other flags than seeds and values.
+// checkSettings returns the result in a recording, unless that had other flags than seeds and values.
 func (c *Config) checkSettings(path string, trial *recording.Trial) (*storedResult, error) {
 	if trial.Result == nil {
 		return nil, fmt.Errorf("%s does not store its result, as no recording of 0.9 or earlier does; expected another folder", path)
@@ -141,8 +157,6 @@ func (c *Config) checkSettings(path string, trial *recording.Trial) (*storedResu
 	}
 	names := sorting.Keys(combinationAt(c.Axes(), 0).Texts())
 	switch storedNames := sorting.Keys(trial.Parameters); {
-	case trial.World != c.Scenario.Name:
-		return nil, otherExperiment(path, "its world was "+trial.World)
 	case trial.Sweep.Settings != c.settingsText():
 		return nil, otherExperiment(path, "it had "+trial.Sweep.Settings)
 	case !slices.Equal(storedNames, names):
@@ -186,9 +200,9 @@ func readWholeTrial(path string) (*recording.Trial, error) {
 	return trial, err
 }
 
-// removeObsolete deletes the files that the trial's result replaces.
-func (e earlierTrial) removeObsolete() error {
-	for _, path := range e.obsolete {
+// removeObsolete deletes the files that a trial's result replaces.
+func removeObsolete(paths []string) error {
+	for _, path := range paths {
 		if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return fmt.Errorf("--resume: %w", err)
 		}

@@ -6,7 +6,6 @@ import (
 	"strconv"
 	"strings"
 
-	"callboard/bridge/recording"
 	"callboard/internal/sorting"
 )
 
@@ -16,30 +15,11 @@ const (
 	MaxVariants = maxCombinations
 )
 
-// SeededFiles is shared by the variants that differ only in their ${CALLBOARD_SEED}.
-type SeededFiles struct {
-	Variants map[uint64]*Variant // by seed
-	// Texts stand for the files in the checksum of the experiment, which no list of seeds may change.
-	Texts [][]byte
-}
-
 func (v *Variant) forSeed(seed uint64) *Variant {
-	if v.Seeded == nil {
+	if v.BySeed == nil {
 		return v
 	}
-	return v.Seeded.Variants[seed]
-}
-
-// checksum takes the files that the variant's recordings store.
-func (v *Variant) checksum(stored *recording.World) []byte {
-	if v.Seeded == nil {
-		return sumFiles(stored)
-	}
-	common := slices.DeleteFunc(slices.Clone(stored.Files), func(f recording.WorldFile) bool { return f.Name != recording.ScenarioFile })
-	for _, text := range v.Seeded.Texts {
-		common = append(common, recording.WorldFile{Data: text})
-	}
-	return sumFiles(&recording.World{Files: common})
+	return v.BySeed[seed]
 }
 
 // ParseSeeds parses a list such as "1-20,42". It returns the seeds sorted, each once.

@@ -46,7 +46,7 @@ func New(c Config) (*Sweep, error) {
 		return nil, errors.New("an experiment needs a duration and a seed")
 	}
 	if len(c.Variants) == 0 {
-		c.Variants = []*Variant{{Scenario: c.Scenario, Plan: c.Plan, Layout: c.Layout}}
+		c.Variants = []*Variant{{Scenario: c.Scenario, Name: c.Name, Plan: c.Plan, Layout: c.Layout}}
 	}
 	s := &Sweep{config: c, axes: c.Axes(), smallest: map[*Variant]*Experiment{}}
 	var err error
@@ -94,7 +94,8 @@ func (s *Sweep) prepareVariant(variant *Variant, store *folder.Store) (*Experime
 		if e.files, err = variant.Scenario.Stored(); err != nil {
 			return nil, err
 		}
-		e.filesSum = variant.checksum(e.files)
+		e.filesSum = sumFiles(e.files)
+		e.sources = variant.sourcesWith(&e.config, e.files)
 	}
 	return e, nil
 }
@@ -114,6 +115,7 @@ func (s *Sweep) teamOf(combination int) int {
 func (s *Sweep) prepareTeam(variant *Variant, team int) (*Experiment, error) {
 	c := s.config
 	c.Scenario = variant.Scenario
+	c.Name = variant.Name
 	c.Plan = variant.Plan
 	c.Layout = variant.Layout
 	e, err := newExperiment(c, team)
@@ -182,7 +184,9 @@ func (s *Sweep) dispatch(ctx context.Context, waiting chan<- job) error {
 		if err != nil {
 			return err
 		}
-		if err := s.earlier[j.index].removeObsolete(); err != nil {
+		if earlier := s.earlier[j.index]; earlier.state != Kept {
+			j.experiment.obsolete = earlier.obsolete
+		} else if err := removeObsolete(earlier.obsolete); err != nil {
 			return err
 		}
 		select {
@@ -229,7 +233,7 @@ func (s *Sweep) experimentOf(combination int, variant *Variant, prepared map[*Va
 	e.config.combination = combinationAt(s.axes, combination)
 	e.files = s.smallest[variant].files
 	e.filesSum = s.smallest[variant].filesSum
-	e.sources = variant.Sources
+	e.sources = s.smallest[variant].sources
 	e.clips = s.smallest[variant].clips
 	e.stepped = stepCounter{&s.done, int64(max(team, 1))}
 	return &e, nil

@@ -128,6 +128,7 @@ func (t *trial) prepare(ctx context.Context, e *Experiment, record bool) (err er
 	if t.recording, err = newRecording(t.config, e.files, t.seed); err != nil {
 		return fmt.Errorf("cannot record: %w", err)
 	}
+	t.recording.obsolete = e.obsolete
 	for i := range t.source.Robots() {
 		devices := t.devices(i)
 		t.recording.write(devices[0], recording.Record{Kind: recording.Up, Devices: devices})

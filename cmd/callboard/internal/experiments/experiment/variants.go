@@ -1,9 +1,12 @@
 package experiment
 
 import (
+	"crypto/sha256"
 	"fmt"
+	"maps"
 	"slices"
 
+	"callboard/bridge/recording"
 	"callboard/cmd/callboard/internal/experiments/stage"
 	"callboard/cmd/callboard/internal/scenarios/scenario"
 	"callboard/sim/simdriver"
@@ -12,11 +15,13 @@ import (
 // Variant is the world of the combinations that give its files the same values.
 type Variant struct {
 	Scenario *scenario.Scenario
-	Plan     *simdriver.Plan   // nil without a Player configuration
-	Layout   *stage.Layout     // nil without Config.Stage
-	Values   map[string]string // that the files use, by name, without the seed
-	Seeded   *SeededFiles      // nil unless the files use the seed
-	Sources  map[string]string // see recording.Trial
+	Plan     *simdriver.Plan     // nil without a Player configuration
+	Layout   *stage.Layout       // nil without Config.Stage
+	Values   map[string]string   // that the files use, by name, without the seed
+	BySeed   map[uint64]*Variant // those that differ only in their ${CALLBOARD_SEED}; nil unless the files use it
+	Name     string              // see Config.Name
+	Top      string              // the base name of the world or Player configuration on the command line
+	Sources  recording.Sources   // of the files
 }
 
 // Combinations returns all combinations of some variables. The last variable changes fastest.
@@ -58,6 +63,24 @@ func (v *Variant) explain(err error) error {
 		return err
 	}
 	return fmt.Errorf("with %s: %w", scenario.FormatValues(v.Values), err)
+}
+
+// settingsKey names the settings among the Sources of a recording. Another world may have other zones.
+func (v *Variant) settingsKey() string { return "settings of " + v.Top }
+
+// sourcesWith returns the checksums of the variant's files and of the settings, which no seed or value changes.
+func (v *Variant) sourcesWith(c *Config, stored *recording.World) recording.Sources {
+	sum := sha256.New()
+	c.writeSettings(sum)
+	isBundled := len(v.Sources) == 0
+	for _, f := range stored.Files {
+		if f.Name == recording.ScenarioFile || isBundled {
+			sum.Write(f.Data)
+		}
+	}
+	all := recording.Sources{v.settingsKey(): fmt.Sprintf("%x", sum.Sum(nil)[:8])}
+	maps.Copy(all, v.Sources)
+	return all
 }
 
 // variantOf returns the variant of a combination.

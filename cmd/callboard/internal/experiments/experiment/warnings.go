@@ -82,7 +82,7 @@ func (c *Config) Unseeded(version stagecfg.Version) (all problem.List) {
 		return nil
 	}
 	for _, variant := range c.Variants {
-		if variant.Seeded != nil {
+		if variant.BySeed != nil {
 			continue
 		}
 		for _, warning := range stagecfg.UnseededIn(variant.Scenario.World, version) {

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 
 	"callboard/cmd/callboard/internal/scenarios/bundled"
 	"callboard/internal/lexer"
@@ -19,16 +20,21 @@ import (
 // Substituted is a Player configuration or a world, and the files that it includes, with
 // each ${NAME} replaced. Its methods are safe for concurrent use.
 type Substituted struct {
-	texts map[string][]byte // by the name under which the loaders open them
-	world string            // its file
-	used  map[string]string // values by name
-	sums  map[string]string // see Checksums
+	texts  map[string][]byte // by the name under which the loaders open them
+	world  string            // its file
+	used   map[string]string // values by name
+	folder string            // of the first file
+
+	seedMayNameWorld bool
+
+	mu   sync.Mutex
+	sums map[string]string // see Checksums
 }
 
 // Substitute reads a Player configuration or a world. Its error is an *Error with the placeholders
 // that have no usable value. It leaves other problems to the caller, who loads the files through Open.
 func Substitute(name string, isPlayerConfig bool, values map[string]string) (*Substituted, error) {
-	s := &Substituted{texts: map[string][]byte{}, used: map[string]string{}, sums: map[string]string{}}
+	s := &Substituted{texts: map[string][]byte{}, used: map[string]string{}, folder: filepath.Dir(name), sums: map[string]string{}}
 	if _, isBundled := bundled.Find(name); isBundled && !isPlayerConfig {
 		return s, nil
 	}
@@ -49,6 +55,9 @@ func Substitute(name string, isPlayerConfig bool, values map[string]string) (*Su
 		case !p.InString && lexer.HasComment(value):
 			problems.Errorf(p.Pos, "the value of ${%s} has a #, which would make the rest of this line a comment; expected it only in a string", p.Name)
 		}
+		if p.Name == lexer.SeedName && p.InString && s.world == "" {
+			s.seedMayNameWorld = true
+		}
 		s.used[p.Name] = value
 		return value
 	}
@@ -56,11 +65,10 @@ func Substitute(name string, isPlayerConfig bool, values map[string]string) (*Su
 		if text, isRead := s.texts[file]; isRead {
 			return text, nil
 		}
-		data, err := ReadFile(file)
+		data, err := s.read(file)
 		if err != nil {
 			return nil, err
 		}
-		s.sums[filepath.Base(file)] += fmt.Sprintf("%08x", crc32.ChecksumIEEE(data))
 		s.texts[file] = []byte(lexer.Substitute(file, string(data), valueOf))
 		return s.texts[file], nil
 	}
@@ -90,8 +98,36 @@ func (s *Substituted) Open(name string) ([]byte, error) {
 	if text, isSubstituted := s.texts[name]; isSubstituted {
 		return text, nil
 	}
-	return ReadFile(name)
+	return s.read(name)
 }
+
+// read is ReadFile, and notes the file's checksum.
+func (s *Substituted) read(name string) ([]byte, error) {
+	data, err := ReadFile(name)
+	if err != nil {
+		return nil, err
+	}
+	key := pathFrom(s.folder, name)
+	sum := fmt.Sprintf("%08x", crc32.ChecksumIEEE(data))
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.sums[key] = sum
+	return data, nil
+}
+
+// pathFrom returns the path of a file from a folder, or its name if there is none.
+func pathFrom(folder, name string) string {
+	from, errFolder := filepath.Abs(folder)
+	to, errName := filepath.Abs(name)
+	relative, err := filepath.Rel(from, to)
+	if errFolder != nil || errName != nil || err != nil {
+		return filepath.ToSlash(name)
+	}
+	return filepath.ToSlash(relative)
+}
+
+// SeedMayNameWorld reports whether a string of the Player configuration has the seed.
+func (s *Substituted) SeedMayNameWorld() bool { return s.seedMayNameWorld }
 
 // Names returns the names of the files, in no order.
 func (s *Substituted) Names() []string { return slices.Collect(maps.Keys(s.texts)) }
@@ -102,8 +138,13 @@ func (s *Substituted) World() string { return s.world }
 // Used returns the values that the files use, by name. The caller must not modify it.
 func (s *Substituted) Used() map[string]string { return s.used }
 
-// Checksums returns those of the files before any replacement, by their names without folders. The caller must not modify it.
-func (s *Substituted) Checksums() map[string]string { return s.sums }
+// Checksums returns those of the files that were read so far, before any replacement, by their
+// paths from the folder of the first.
+func (s *Substituted) Checksums() map[string]string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return maps.Clone(s.sums)
+}
 
 // FormatValues returns text such as "MAP=cave SPEED=0.3".
 func FormatValues(values map[string]string) string {
