@@ -23,7 +23,7 @@ func Start(cmd *exec.Cmd) (*Group, error) {
 		return nil, err
 	}
 	g := &Group{id: cmd.Process.Pid}
-	watchdog := exec.Command("/bin/sh", "-c", "trap '' TERM HUP; read line; kill -9 0")
+	watchdog := exec.Command("/bin/sh", "-c", "trap '' INT TERM HUP; read line; kill -9 0")
 	watchdog.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pgid: g.id}
 	if _, err := watchdog.StdinPipe(); err == nil && watchdog.Start() == nil { // fails if the group is already gone
 		g.watchdog = watchdog
@@ -36,6 +36,9 @@ func (g *Group) Kill() {
 	_ = syscall.Kill(-g.id, syscall.SIGKILL)
 	g.release()
 }
+
+// Interrupt sends the group the signal of Ctrl-C.
+func (g *Group) Interrupt() { _ = syscall.Kill(-g.id, syscall.SIGINT) }
 
 func (g *Group) terminate() { _ = syscall.Kill(-g.id, syscall.SIGTERM) }
 

@@ -32,6 +32,9 @@ func (g *Group) Kill() {
 	g.release()
 }
 
+// Interrupt kills at once, since a job cannot be sent Ctrl-C.
+func (g *Group) Interrupt() { g.terminate() }
+
 // terminate kills at once, since Windows has no SIGTERM.
 func (g *Group) terminate() {
 	if g.job != 0 {

@@ -12,11 +12,15 @@ import (
 func (c Command) Help() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "callboard %s - %s\n\nUsage: callboard %s", c.FullName(), c.Summary, c.FullName())
-	if c.Args != "" {
+	takesRest := strings.HasPrefix(c.Args, "[-- ")
+	if c.Args != "" && !takesRest {
 		b.WriteString(" " + c.Args)
 	}
 	if len(c.Flags) > 0 {
 		b.WriteString(" [FLAG…]")
+	}
+	if takesRest {
+		b.WriteString(" " + c.Args)
 	}
 	fmt.Fprintf(&b, "\n\n%s\n", strings.TrimSpace(c.About))
 	if len(c.Flags) > 0 {

@@ -37,7 +37,8 @@ The world, zones and settings are saved too, so that query and view need no flag
 inside an MCAP file, or as lab.world.zip next to lab.log.
 
 With a COMMAND, record starts it once it records, and ends when it exits. If the command
-fails, record keeps the file and exits with status 1. The command has no standard input.
+fails, record keeps the file and exits with status 1. Ctrl-C and --duration interrupt the
+command. Its children end with it. It has no standard input.
 
 With --rotate-size or --rotate-time, recording continues in lab-2.log, lab-3.log and
 so on. Each file is self-contained. A crash loses at most the last 0.25 s. The command
@@ -78,7 +79,7 @@ lost. In all these cases, record keeps the file and exits with status 1.`,
 			if c.String("o") == "" {
 				return cmdutil.Usagef("-o FILE missing, expected the file to write, such as lab.log or lab.mcap")
 			}
-			command := recordedCommand(c.Args().Slice())
+			command := recordedCommand{words: c.Args().Slice(), brokers: cmdutil.TextsOf(c, "broker")}
 			if err := command.check(); err != nil {
 				return err
 			}
@@ -119,7 +120,7 @@ lost. In all these cases, record keeps the file and exits with status 1.`,
 				started = running.Started()
 			}
 			var commandErr error
-			if len(command) > 0 {
+			if len(command.words) > 0 {
 				err, commandErr = command.runDuring(ctx, env, started, running.Run)
 			} else {
 				stop := showProgress(env, running)
@@ -132,6 +133,9 @@ lost. In all these cases, record keeps the file and exits with status 1.`,
 			sumUpRecording(env, running.Status(), running.Losses())
 			if err == nil && commandErr != nil {
 				return fmt.Errorf("the recording is kept, but %w", commandErr)
+			}
+			if err == nil && len(command.words) > 0 && running.Status().Messages == 0 {
+				return fmt.Errorf("nothing was recorded: no robot sent a reading while %s ran", command.words[0])
 			}
 			if err == nil && c.IsSet("broker") && running.Status().Messages == 0 {
 				return explainEmptyRecording(ctx, env, c, logger, running.Status())

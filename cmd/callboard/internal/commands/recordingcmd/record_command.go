@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os/exec"
+	"strings"
 	"time"
 
 	"callboard/cmd/callboard/internal/commands/cmdutil"
@@ -14,19 +15,27 @@ import (
 )
 
 // commandStopTime is how long the command may take to exit once it is asked to.
-const commandStopTime = 2 * time.Second
+const commandStopTime = 3 * time.Second
 
-// recordedCommand is the COMMAND of record, with its arguments.
-type recordedCommand []string
+// recordedCommand is the COMMAND of record.
+type recordedCommand struct {
+	words   []string // none: there is no command
+	brokers []string // of --broker
+}
 
 func (c recordedCommand) check() error {
-	if len(c) == 0 {
+	if len(c.words) == 0 {
 		return nil
 	}
-	if _, err := exec.LookPath(c[0]); err != nil {
-		return cmdutil.Usagef("cannot run the command %q: %v", c[0], errors.Unwrap(err))
+	_, err := exec.LookPath(c.words[0])
+	if err == nil {
+		return nil
 	}
-	return nil
+	advice := ""
+	if strings.Contains(c.words[0], " ") {
+		advice = "; leave out the quotation marks, or put sh -c before them"
+	}
+	return cmdutil.Usagef("cannot run the command %q: %v%s", c.words[0], errors.Unwrap(err), advice)
 }
 
 // runDuring calls record, runs the command once started is closed, and ends each with the other.
@@ -50,15 +59,43 @@ func (c recordedCommand) run(ctx context.Context, env *cmdutil.Env, started <-ch
 	case <-ctx.Done():
 		return errors.New("the command was not started")
 	}
-	cmd := exec.CommandContext(ctx, c[0], c[1:]...)
+	cmd := exec.Command(c.words[0], c.words[1:]...)
+	if len(c.brokers) > 0 {
+		cmd.Env = append(cmd.Environ(), "CALLBOARD_URL="+c.brokers[0])
+	}
 	cmd.Stdout = ownOutput(env.Stdout)
 	cmd.Stderr = ownOutput(env.Stderr)
-	cmd.WaitDelay = commandStopTime
-	err := procgroup.Run(ctx, cmd)
-	if err == nil || ctx.Err() != nil || errors.Is(err, exec.ErrWaitDelay) {
+	cmd.WaitDelay = time.Second // a background child may hold the pipes open
+	group, err := procgroup.Start(cmd)
+	if err != nil {
+		return fmt.Errorf("%s has not started: %w", c.words[0], err)
+	}
+	exited := make(chan error, 1)
+	go func() { exited <- cmd.Wait() }()
+	select {
+	case err = <-exited:
+		group.Kill() // or a child could drive on unrecorded
+	case <-ctx.Done():
+		return c.interrupt(group, exited)
+	}
+	if err == nil || errors.Is(err, exec.ErrWaitDelay) {
 		return nil
 	}
-	return fmt.Errorf("%s has failed: %w", c[0], err)
+	return fmt.Errorf("%s has failed: %w", c.words[0], err)
+}
+
+// interrupt ends the command as Ctrl-C would, so that it can stop its robots.
+func (c recordedCommand) interrupt(group *procgroup.Group, exited <-chan error) error {
+	group.Interrupt()
+	select {
+	case <-exited:
+		group.Kill()
+		return nil
+	case <-time.After(commandStopTime):
+		group.Kill()
+		<-exited
+		return fmt.Errorf("%s was killed, because it had not exited %v after an interrupt", c.words[0], commandStopTime)
+	}
 }
 
 // ownOutput returns the file behind an output, so that the command sees a terminal as one.

@@ -233,10 +233,10 @@ func splitCommands(t *testing.T, script string) (commands []string) {
 var backgroundJob = regexp.MustCompile(`& *(done)?$`)
 
 // goesOn reports whether the test has to interrupt a command: it has no
-// count, and no duration of a few seconds.
+// count, no duration of a few seconds, and no command of its own.
 func goesOn(command string) bool {
 	return regexp.MustCompile(`^(make demo|(build/)?callboard (demo|serve|sim|replay|view|watch|relay|record))\b`).MatchString(command) &&
-		!regexp.MustCompile(`--count |--duration \ds`).MatchString(command)
+		!regexp.MustCompile(`--count |--duration \ds| -- `).MatchString(command)
 }
 
 func (r *reader) runCommand(t *testing.T, b manualBlock, command string) []string {

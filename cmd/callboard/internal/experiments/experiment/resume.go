@@ -158,9 +158,9 @@ func (c *Config) checkSettings(path string, trial *recording.Trial) (*storedResu
 	names := sorting.Keys(combinationAt(c.Axes(), 0).Texts())
 	switch storedNames := sorting.Keys(trial.Parameters); {
 	case trial.Sweep.Settings != c.settingsText():
-		return nil, otherExperiment(path, "it had "+trial.Sweep.Settings)
+		return nil, otherExperiment(path, "it had "+trial.Sweep.Settings+", whereas this command has "+c.settingsText())
 	case !slices.Equal(storedNames, names):
-		return nil, otherExperiment(path, fmt.Sprintf("its parameters were %q", storedNames))
+		return nil, otherExperiment(path, fmt.Sprintf("its parameters were %q, not %q", storedNames, names))
 	case stored.Flags != c.resultFlags():
 		flags := cmp.Or(stored.Flags, "no --measure, --warm-up or --robot")
 		return nil, fmt.Errorf("%s was run with %s; expected the same flags, after which callboard query can take other measures", path, flags)
