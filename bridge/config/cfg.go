@@ -7,6 +7,7 @@ import (
 
 	"callboard/internal/problem"
 	"callboard/internal/safefile"
+	"callboard/player"
 	"callboard/player/joined"
 	"callboard/player/playercfg"
 	"callboard/subscribe"
@@ -98,6 +99,8 @@ func (c *Config) readCFG(key string, p Player) ([]Player, []foreignBase, problem
 	for _, r := range robots {
 		borrowDevices(r, byPort, served)
 	}
+	borrowMaps(file, byPort, served)
+	noteStageDevices(file, robots, byPort)
 	return inGatewayOrder(byPort, file.Shares(), robots, p.Prefix), foreignBases(file, served.host), problems
 }
 
@@ -122,10 +125,12 @@ func (p *Player) addRobot(name string, r playercfg.Robot, model string) {
 }
 
 // borrowDevices moves the devices that a robot has on other ports to the Player of its own port.
+// It leaves out the ports on which it has no readable device.
 func borrowDevices(r playercfg.Robot, byPort map[int]*Player, served instance) {
 	for _, a := range r.Devices {
 		interf, isKnown := a.Code()
-		if a.Port == r.Port || !isKnown {
+		isReadThere := func(other playercfg.Address) bool { return other.Port == a.Port && isReadable(other) }
+		if a.Port == r.Port || !isKnown || !slices.ContainsFunc(r.Devices, isReadThere) {
 			continue
 		}
 		device := joined.Device{Interf: interf, Index: a.Index}
@@ -133,6 +138,56 @@ func borrowDevices(r playercfg.Robot, byPort map[int]*Player, served instance) {
 		home.Ports.Borrowed = append(home.Ports.Borrowed, joined.Borrowed{Address: served.address(a.Port), Device: device, Alias: r.Alias(a).Index})
 		if lender := byPort[a.Port]; lender != nil {
 			lender.Ports.Lent = append(lender.Ports.Lent, device)
+		}
+	}
+}
+
+// borrowMaps gives the maps of each port without a Player to the Players that borrow from it.
+func borrowMaps(file *playercfg.File, byPort map[int]*Player, served instance) {
+	var maps []playercfg.Address
+	for _, d := range file.Drivers {
+		for _, a := range d.Provides {
+			if a.Interface == "map" || a.Interface == "vectormap" {
+				maps = append(maps, a)
+			}
+		}
+	}
+	for port, home := range byPort {
+		next := map[string]uint16{} // by interface: the lowest index above those in use
+		for _, a := range maps {
+			if a.Port == port {
+				next[a.Interface] = max(next[a.Interface], a.Index+1)
+			}
+		}
+		for _, a := range maps {
+			address := served.address(a.Port)
+			if byPort[a.Port] != nil || !slices.Contains(home.Ports.Addresses(), address) {
+				continue
+			}
+			interf, _ := a.Code() // both are known
+			alias := max(next[a.Interface], a.Index)
+			next[a.Interface] = alias + 1
+			home.Ports.Borrowed = append(home.Ports.Borrowed, joined.Borrowed{Address: address, Device: joined.Device{Interf: interf, Index: a.Index}, Alias: alias})
+		}
+	}
+}
+
+// noteStageDevices fills in Player.StageDevices.
+func noteStageDevices(file *playercfg.File, robots []playercfg.Robot, byPort map[int]*Player) {
+	aliases := map[playercfg.Address]playercfg.Address{}
+	for _, r := range robots {
+		for _, a := range r.Devices {
+			aliases[a] = r.Alias(a)
+		}
+	}
+	for _, d := range file.Drivers {
+		for _, a := range d.Provides {
+			alias, isOwned := aliases[a]
+			interf, isKnown := a.Code()
+			if d.Name == "stage" && isOwned && isKnown {
+				home := byPort[alias.Port]
+				home.StageDevices = append(home.StageDevices, StageDevice{player.Addr{Interf: interf, Index: alias.Index}, d.Text("model", 0, "")})
+			}
 		}
 	}
 }

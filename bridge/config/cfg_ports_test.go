@@ -76,6 +76,15 @@ func TestRobotsSpanPorts(t *testing.T) {
 			bases + `driver ( name "vfh" requires [ "6665:position2d:0" ] provides [ "6667:position2d:1" ] )`,
 			[]string{"6665 a[position2d:0 position2d:1] position2d:1=6667:position2d:1", "6667 b[position2d:0] -position2d:1"}, []string{"a", "b"},
 		},
+		"a camera, which is not read": {
+			bases + `driver ( name "stage" provides [ "6666:camera:0" ] model "a" )`,
+			[]string{"6665 a[position2d:0]", "6667 b[position2d:0]"}, []string{"a", "b"},
+		},
+		"a map beside an avoider": {
+			bases + `driver ( name "vfh" requires [ "6665:position2d:0" ] provides [ "6666:position2d:0" ] )
+			driver ( name "mapfile" provides [ "6666:map:0" ] )`,
+			[]string{"6665 a[position2d:0 position2d:1] position2d:1=6666:position2d:0 map:0=6666:map:0", "6667 b[position2d:0]"}, []string{"a", "b", ""},
+		},
 		"a driver of two bases": {
 			bases + `driver ( name "convoy" requires [ "6665:position2d:0" "6667:position2d:0" ] provides [ "7000:position2d:0" ] )`,
 			[]string{"6665 a[position2d:0]", "6667 b[position2d:0]", "7000 port-7000[position2d:0]"}, []string{"a", "b", "port-7000"},

@@ -103,6 +103,8 @@ type Player struct {
 	Simulation *Simulation `json:"simulation,omitempty"`
 	// Ports has the devices that the CFG serves on another port than their robot's base.
 	Ports joined.Ports `json:"ports,omitzero"`
+	// StageDevices are those that the CFG's driver "stage" provides, in the order of the file.
+	StageDevices []StageDevice `json:"-"`
 	// GatewaySlots has a robot's name for each of its gateway ports, or "" for one that stays unused; nil: Names.
 	GatewaySlots []string `json:"-"`
 	// OpenTimeout is how long a device may take to open, in s; 0 means 60 s.

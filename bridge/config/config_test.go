@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 
+	"callboard/player"
+
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
 )
@@ -117,6 +119,7 @@ func TestExample(t *testing.T) {
 		t.Fatal(problems)
 	}
 	in := func(name string) string { return filepath.Join(dir, name) }
+	base := player.Addr{Interf: player.InterfacePosition2D}
 	simulation := &Simulation{Address: "localhost:6660", Index: 2}
 	want := &Config{
 		Broker: Broker{ID: "b1", Listen: "127.0.0.1:8800", URL: "wss://b1.example.org/ws", Links: "127.0.0.1:8801", Data: in("callboard-data"), Heartbeat: 1},
@@ -126,8 +129,10 @@ func TestExample(t *testing.T) {
 		Players: []Player{
 			{Address: "localhost:6665", Robot: "r0", World: "cave", Devices: []string{"*"}},
 			{Address: "lab:6665", Robots: map[string][]string{"r1": {"position2d:0", "laser:0"}, "r2": {"position2d:1", "laser:1"}}},
-			{Address: "localhost:6665", World: "arena", WorldFile: in("worlds/arena.world"), Robots: map[string][]string{"alpha": {"position2d:0", "ranger:0", "gripper:0", "laser:0"}}, Simulation: simulation},
-			{Address: "localhost:6666", World: "arena", WorldFile: in("worlds/arena.world"), Robots: map[string][]string{"beta": {"position2d:0"}}, Simulation: simulation},
+			{Address: "localhost:6665", World: "arena", WorldFile: in("worlds/arena.world"), Robots: map[string][]string{"alpha": {"position2d:0", "ranger:0", "gripper:0", "laser:0"}}, Simulation: simulation,
+				StageDevices: []StageDevice{{base, "alpha"}, {player.Addr{Interf: player.InterfaceRanger}, "alpha"}, {player.Addr{Interf: player.InterfaceGripper}, "alpha"}}},
+			{Address: "localhost:6666", World: "arena", WorldFile: in("worlds/arena.world"), Robots: map[string][]string{"beta": {"position2d:0"}}, Simulation: simulation,
+				StageDevices: []StageDevice{{base, "beta"}}},
 		},
 		Neighbours: []Neighbour{{ID: "b2", Address: "10.0.0.2:8801", Compress: true}},
 		Beacon:     Beacon{Announce: false, Group: "239.1.2.3:8802", Interfaces: []string{"eth0"}},

@@ -47,6 +47,14 @@ type Start struct {
 	World    *StartWorld      `json:"-"` // nil: Pose and Odometry are not known
 
 	Interval time.Duration `json:"-"` // the longest update_interval of the model and its parts
+	// Intervals has that of its own model for each device of the driver "stage", by interface and index.
+	Intervals map[player.Addr]time.Duration `json:"-"`
+}
+
+// StageDevice is a device of the driver "stage".
+type StageDevice struct {
+	Addr  player.Addr // its interface and index on the robot's port
+	Model string      // that its section names
 }
 
 // StartWorld lists the top-level models of a world file.

@@ -36,7 +36,7 @@ func (s *session) dial(ctx context.Context, address string) (conn net.Conn, err 
 	} else {
 		conn, err = new(net.Dialer).DialContext(ctx, "tcp", address)
 	}
-	if err == nil {
+	if err == nil && address == s.server.Address { // not a port that it borrows from
 		s.backlog.askedAt.Store(0)
 		s.backlog.conn.Store(&conn)
 	}

@@ -50,7 +50,9 @@ func (s *session) connectPilots(listed []player.Addr) {
 			devices[i] = append(devices[i], layout.Bare(a))
 		}
 	}
+	missing := s.client.Missing()
 	for i, r := range s.robots {
+		r.pilot.SetMissing(missing)
 		r.pilot.Connected(devices[i], s.simulated.Load())
 	}
 }

@@ -412,6 +412,7 @@ func (s *session) changed(d *device) {
 func (s *session) up(now time.Time) error {
 	s.upAt = now
 	s.client.setSession(nil, s)
+	s.warnOfMissingPorts()
 	s.findUnopened()
 	list := make([]Device, 0, len(s.devices))
 	for _, d := range s.devices {

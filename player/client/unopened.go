@@ -18,6 +18,12 @@ func (s *session) findUnopened() {
 			s.setup.unopened[d.group] = append(s.setup.unopened[d.group], d.Addr.String())
 		}
 	}
+	for _, addr := range s.missing() {
+		if s.cfg.Open(addr) && s.cfg.Group != nil {
+			group := s.cfg.Group(addr)
+			s.setup.unopened[group] = append(s.setup.unopened[group], addr.String())
+		}
+	}
 	s.findExcludedRangers()
 }
 

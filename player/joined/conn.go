@@ -2,7 +2,6 @@ package joined
 
 import (
 	"bufio"
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -20,9 +19,11 @@ import (
 type Conn struct {
 	net.Conn // the client's end of a pipe, from which it reads
 
-	addresses []string   // by port
-	sockets   []net.Conn // by port
-	unsent    []byte     // the beginning of a message
+	addresses []string         // by port
+	sockets   []net.Conn       // by port
+	unsent    []byte           // the beginning of a message
+	failures  map[string]error // by address: of the ports that did not answer
+	missing   []Borrowed       // their devices
 	isLeaving atomic.Bool
 	running   sync.WaitGroup
 
@@ -39,33 +40,68 @@ type arrival struct {
 	err     error
 }
 
-// Dial connects to a home port and the ports that it borrows from. It dials the home port last.
-func Dial(ctx context.Context, dial func(context.Context, string) (net.Conn, error), address string, p Ports) (*Conn, error) {
-	c := &Conn{addresses: append([]string{address}, p.Addresses()...), router: newRouter(p)}
-	for port, at := range slices.Backward(c.addresses) {
-		socket, err := dial(ctx, at)
-		if err != nil {
-			return nil, errors.Join(c.blame(port, err), c.each(net.Conn.Close))
+// Dial connects to a home port, and to those of the ports that it borrows from which answer. The
+// connection ends when a further one does. ctx must have a deadline.
+func Dial(ctx context.Context, dial Dialer, address string, p Ports) (*Conn, error) {
+	deadline, _ := ctx.Deadline()
+	others := greeter{dial: dial, patience: time.Until(deadline) / 2}
+	sockets, failures := others.greetAll(ctx, p.Addresses())
+	c := &Conn{addresses: []string{address}, failures: failures}
+	answering := Ports{Lent: p.Lent}
+	for _, b := range p.Borrowed {
+		if failures[b.Address] == nil {
+			answering.Borrowed = append(answering.Borrowed, b)
+		} else {
+			c.missing = append(c.missing, b)
 		}
-		c.sockets = slices.Insert(c.sockets, 0, socket)
 	}
+	for _, at := range answering.Addresses() {
+		c.addresses = append(c.addresses, at)
+		c.sockets = append(c.sockets, sockets[at])
+	}
+	socket, err := dial(ctx, address)
+	if err != nil {
+		return nil, errors.Join(err, c.each(net.Conn.Close))
+	}
+	c.sockets = slices.Insert(c.sockets, home, socket)
+	c.router = newRouter(answering)
+	c.start(context.WithoutCancel(ctx), others)
+	return c, nil
+}
+
+// start begins to read the ports that have answered, and to retry the others.
+func (c *Conn) start(ctx context.Context, others greeter) {
+	ctx, cancel := context.WithCancel(ctx)
 	clientEnd, ownEnd := net.Pipe()
 	c.Conn = clientEnd
 	arrivals := make(chan arrival)
-	ended := make(chan struct{})
 	for port, socket := range c.sockets {
-		c.running.Go(func() { readPort(port, socket, arrivals, ended) })
+		c.running.Go(func() { readPort(port, socket, arrivals, ctx.Done()) })
+	}
+	for address := range c.failures {
+		c.running.Go(func() {
+			others.await(ctx, address)
+			select {
+			case arrivals <- arrival{err: fmt.Errorf("reconnecting, because its devices at %s have become reachable", address)}:
+			case <-ctx.Done():
+			}
+		})
 	}
 	c.running.Go(func() {
 		err := c.merge(arrivals, ownEnd)
 		c.mu.Lock()
 		c.failure = err
 		c.mu.Unlock()
-		close(ended)
+		cancel()
 		ownEnd.Close()
 	})
-	return c, nil
 }
+
+// Unreachable returns why each port that the connection lacks did not answer, by address.
+func (c *Conn) Unreachable() map[string]error { return c.failures }
+
+// Missing returns the devices of those ports.
+func (c *Conn) Missing() []Borrowed { return c.missing }
 
 // blame adds the address to the error of a port other than the home port.
 func (c *Conn) blame(port int, err error) error {
@@ -78,34 +114,26 @@ func (c *Conn) blame(port int, err error) error {
 // readPort passes on what a port sends, until it fails or ended is closed.
 func readPort(port int, socket net.Conn, to chan<- arrival, ended <-chan struct{}) {
 	in := bufio.NewReader(socket)
-	next := arrival{port: port, banner: make([]byte, player.BannerSize)}
-	_, next.err = io.ReadFull(in, next.banner)
-	for {
+	send := func(next arrival) (isOpen bool) {
 		select {
 		case to <- next:
+			return next.err == nil
 		case <-ended:
+			return false
+		}
+	}
+	if port == home { // the greeter has read the banners of the others
+		banner, err := readBanner(in)
+		if !send(arrival{banner: banner, err: err}) {
 			return
 		}
-		if next.err != nil {
+	}
+	for {
+		m, err := player.ReadMessage(in, player.MaxBody)
+		if !send(arrival{port: port, message: m, err: err}) {
 			return
 		}
-		next = arrival{port: port}
-		next.message, next.err = readMessage(in)
 	}
-}
-
-func readMessage(in *bufio.Reader) (m player.Message, err error) {
-	var head [player.HeaderSize]byte
-	if _, err := io.ReadFull(in, head[:]); err != nil {
-		return m, err
-	}
-	if m.Header, err = player.ParseHeader(head[:]); err != nil {
-		return m, err
-	}
-	var body bytes.Buffer // grows with what arrives, not with what is announced
-	_, err = io.CopyN(&body, in, int64(m.Size))
-	m.Body = body.Bytes()
-	return m, err
 }
 
 // merge writes what the client gets, until a port ends. After CloseWrite, it waits for all ports.
@@ -127,9 +155,6 @@ func (c *Conn) merge(arrivals <-chan arrival, out io.Writer) error {
 
 func (c *Conn) deliver(next arrival, out io.Writer) error {
 	if next.banner != nil {
-		if next.port != home {
-			return nil
-		}
 		_, err := out.Write(next.banner)
 		return err
 	}

@@ -10,5 +10,6 @@
 //     impossible sizes, never answering.
 //
 // It deliberately shares no code with player/server, player/client and
-// player/xdr, so that a mistake in those does not cancel out in tests.
+// player/xdr except player.ReadMessage, so that a mistake in those
+// does not cancel out in tests.
 package playertest

@@ -2,8 +2,6 @@ package playertest
 
 import (
 	"encoding/binary"
-	"errors"
-	"io"
 	"math"
 	"net"
 	"slices"
@@ -168,25 +166,6 @@ func Play(t testing.TB, c *Capture, o Options) *Server {
 	}
 	return s.run(func(nc net.Conn) { newPlayback(s, rec, o, nc).run() })
 }
-
-// readMessage reads one message; its size is checked by the caller's limit.
-func readMessage(r io.Reader, limit uint32) (Message, error) {
-	head := make([]byte, headerSize)
-	if _, err := io.ReadFull(r, head); err != nil {
-		return Message{}, err
-	}
-	size := u32(head, 36)
-	if size > limit {
-		return Message{}, errSize
-	}
-	raw := append(head, make([]byte, size)...)
-	if _, err := io.ReadFull(r, raw[headerSize:]); err != nil {
-		return Message{}, err
-	}
-	return Cut(raw, 0)[0], nil
-}
-
-var errSize = errors.New("playertest: a message larger than the real server takes")
 
 // message makes one for the wire.
 func message(port uint32, k kind, typ uint8, at float64, seq uint32, body []byte) []byte {

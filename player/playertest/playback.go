@@ -1,12 +1,17 @@
 package playertest
 
 import (
+	"bytes"
 	"encoding/binary"
+	"errors"
+	"io"
 	"math"
 	"net"
 	"slices"
 	"sync"
 	"time"
+
+	"callboard/player"
 )
 
 // playback is one connection to which a capture is played.
@@ -67,13 +72,15 @@ func (p *playback) run() {
 
 func (p *playback) read() {
 	for {
-		m, err := readMessage(p.nc, 32<<20-headerSize)
-		if err == errSize {
+		var raw bytes.Buffer
+		_, err := player.ReadMessage(io.TeeReader(p.nc, &raw), player.MaxBody)
+		if errors.Is(err, player.ErrTooLarge) {
 			p.server.t.Errorf("playertest: the client announces a body that jams or crashes a real server")
 		}
 		if err != nil {
 			return
 		}
+		m := Cut(raw.Bytes(), 0)[0]
 		p.server.note(m)
 		switch {
 		case m.Interf == interfPlayer && m.Type == typeReq:

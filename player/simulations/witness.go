@@ -3,7 +3,6 @@ package simulations
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"net"
 	"slices"
@@ -102,34 +101,17 @@ func (w *witness) ask(subtype uint8, request, reply any) (float64, error) {
 		return 0, err
 	}
 	for {
-		h, body, err := readMessage(w.conn)
+		m, err := player.ReadMessage(w.conn, maxReply)
 		switch {
 		case err != nil:
 			return 0, err
-		case h.Interf != player.InterfacePlayer || h.Subtype != subtype:
-		case h.Type == player.Ack:
-			return h.Timestamp, iface.Decode(body, reply)
-		case h.Type == player.Nack:
+		case m.Interf != player.InterfacePlayer || m.Subtype != subtype:
+		case m.Type == player.Ack:
+			return m.Timestamp, iface.Decode(m.Body, reply)
+		case m.Type == player.Nack:
 			return 0, errors.New("the server refused a request")
 		}
 	}
-}
-
-func readMessage(from io.Reader) (player.Header, []byte, error) {
-	head := make([]byte, player.HeaderSize)
-	if _, err := io.ReadFull(from, head); err != nil {
-		return player.Header{}, nil, err
-	}
-	h, err := player.ParseHeader(head)
-	if err != nil {
-		return h, nil, err
-	}
-	if h.Size > maxReply {
-		return h, nil, fmt.Errorf("a reply has %d bytes; expected at most %d", h.Size, maxReply)
-	}
-	body := make([]byte, h.Size)
-	_, err = io.ReadFull(from, body)
-	return h, body, err
 }
 
 // differsFrom reports whether two simulated servers are proven to belong to different simulations.

@@ -7,12 +7,14 @@ import (
 
 	"callboard/bridge/robots/layout"
 	"callboard/player"
+	"callboard/player/joined"
 )
 
 // stopBook tracks which robot must send each owed stop. The ledger's lock guards it.
 type stopBook struct {
-	due    map[Robot][]Stop // has every robot that assignStops has seen
-	warned map[Stop]bool
+	due     map[Robot][]Stop            // has every robot that assignStops has seen
+	missing map[Robot][]joined.Borrowed // devices that can move, and that the latest connection lacked
+	warned  map[Stop]bool
 }
 
 func (b *stopBook) add(r Robot, stops ...Stop) {
@@ -23,10 +25,27 @@ func (b *stopBook) add(r Robot, stops ...Stop) {
 	}
 }
 
+// waits reports whether a stop may be for a device that the robot's connection lacks.
+func (b *stopBook) waits(r Robot, s Stop) bool {
+	return slices.ContainsFunc(b.missing[r], func(d joined.Borrowed) bool {
+		isAlias := s.Address == r.Server.Address && s.Device == d.AtHome().Addr().String()
+		isOriginal := s.Address == d.Address && s.Device == d.Addr().String()
+		return s.Device == "" || isAlias || isOriginal
+	})
+}
+
+// waiting returns the robot's stops that cannot be sent.
+func (b *stopBook) waiting(r Robot) []Stop {
+	return slices.DeleteFunc(slices.Clone(b.due[r]), func(s Stop) bool { return !b.waits(r, s) })
+}
+
 // settled returns the stops that may be cleared once a robot has stopped. If robots
 // share a stop, the last one clears it.
 func (b *stopBook) settled(r Robot) []Stop {
 	b.due[r] = slices.DeleteFunc(b.due[r], func(s Stop) bool {
+		if b.waits(r, s) {
+			return false
+		}
 		for other, stops := range b.due {
 			if other != r && slices.Contains(stops, s) {
 				return true
@@ -34,7 +53,7 @@ func (b *stopBook) settled(r Robot) []Stop {
 		}
 		return false
 	})
-	return slices.Clone(b.due[r])
+	return slices.DeleteFunc(slices.Clone(b.due[r]), func(s Stop) bool { return b.waits(r, s) })
 }
 
 // retire forgets ended robots, and returns the stops that they still owe.
@@ -42,8 +61,11 @@ func (b *stopBook) retire(ended []Legacy) (left []Stop) {
 	for _, legacy := range ended {
 		if legacy.OwesStop {
 			left = append(left, b.due[legacy.Robot]...)
+		} else {
+			left = append(left, b.waiting(legacy.Robot)...)
 		}
 		delete(b.due, legacy.Robot)
+		delete(b.missing, legacy.Robot)
 	}
 	return left
 }
@@ -58,7 +80,26 @@ func (l *Ledger) OweStops(ctx context.Context, r Robot, listed []player.Addr) er
 	return l.recordStops(ctx, r, stops, true)
 }
 
-// ClearStops records that a robot has stopped.
+// SetMissing takes the borrowed devices that a new connection lacks, whose stops stay recorded. It
+// reports whether the robot must now send a stop that has waited for its device.
+func (l *Ledger) SetMissing(r Robot, missing []player.Addr) (owesStop bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	waited := l.stops.waiting(r)
+	delete(l.stops.missing, r)
+	for _, d := range r.Server.Borrowed {
+		alias := d.AtHome().Addr()
+		if !slices.Contains(missing, alias) || !layout.Movable(d.Interf) {
+			continue
+		}
+		if index, ok := r.Server.Layout.Stopper(alias); ok && index == r.Index {
+			l.stops.missing[r] = append(l.stops.missing[r], d)
+		}
+	}
+	return len(l.stops.waiting(r)) < len(waited)
+}
+
+// ClearStops records that a robot has stopped, except for its missing devices.
 func (l *Ledger) ClearStops(ctx context.Context, r Robot) error {
 	l.mu.Lock()
 	stops := l.stops.settled(r)
@@ -68,7 +109,7 @@ func (l *Ledger) ClearStops(ctx context.Context, r Robot) error {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.stops.due[r] = nil
+	l.stops.due[r] = slices.DeleteFunc(l.stops.due[r], func(s Stop) bool { return slices.Contains(stops, s) })
 	return nil
 }
 

@@ -7,6 +7,7 @@ import (
 	"callboard/bridge/drive/holds"
 	"callboard/bridge/drive/ledger"
 	"callboard/bridge/drive/motion"
+	"callboard/player"
 )
 
 // inherit passes on the stop and the holds that an earlier broker or pilot left.
@@ -20,6 +21,13 @@ func (p *Pilot) inherit() {
 		m.SetHolds(legacy.Holds.With(m.HoldState().Holds...))
 		p.applyOrders(m)
 	})
+}
+
+// SetMissing precedes Connected, with the configured devices that the connection lacks.
+func (p *Pilot) SetMissing(devices []player.Addr) {
+	if p.config.Ledger.SetMissing(p.config.Account, devices) {
+		p.update((*motion.Machine).Inherit)
+	}
 }
 
 // Succeed takes over from the robot's ended pilot. Recorded stops and holds follow their devices

@@ -14,11 +14,14 @@ func (a *Annotator) declared(addr player.Addr) player.Declaration {
 	return player.Declaration{}
 }
 
-// stageInterval implements client.Config.StageInterval. It is that of the whole robot, because a
-// driver such as vfh starts the models of other devices.
+// stageInterval implements client.Config.StageInterval. A driver such as vfh may start any model of its robot.
 func (a *Annotator) stageInterval(addr player.Addr) time.Duration {
-	if start := a.config.Robots[a.config.Client.Group(addr)].Start; start != nil {
-		return start.Interval
+	start := a.config.Robots[a.config.Client.Group(addr)].Start
+	if start == nil {
+		return 0
 	}
-	return 0
+	if own, isKnown := start.Intervals[key(addr)]; isKnown {
+		return own
+	}
+	return start.Interval
 }

@@ -43,11 +43,12 @@ type spreadRobots struct {
 	table      string   // that reads it
 	addresses  []string // of r0's base, scanner and avoider, and of r1
 	stops      map[int]func()
+	starts     map[int]func()
 	simulation *simdriver.Simulation
 }
 
 func serveSpreadRobots(r *rig.Rig) *spreadRobots {
-	s := &spreadRobots{stops: map[int]func(){}}
+	s := &spreadRobots{stops: map[int]func(){}, starts: map[int]func(){}}
 	var ports []any
 	for range 4 {
 		_, port, _ := net.SplitHostPort(r.FreeAddress())
@@ -69,11 +70,15 @@ func serveSpreadRobots(r *rig.Rig) *spreadRobots {
 	for _, port := range plan.Ports {
 		driver, err := s.simulation.Serve(port.Devices)
 		r.Must(err)
-		listener, err := host.Listen(fmt.Sprint("127.0.0.1:", port.Port))
-		r.Must(err)
-		served, err := server.New(server.Config{Listener: listener, Drivers: []server.Driver{driver}, Clock: s.simulation.Clock})
-		r.Must(err)
-		s.stops[slices.Index(ports, any(fmt.Sprint(port.Port)))] = r.Go(served.Run)
+		part := slices.Index(ports, any(fmt.Sprint(port.Port)))
+		s.starts[part] = func() {
+			listener, err := host.Listen(fmt.Sprint("127.0.0.1:", port.Port))
+			r.Must(err)
+			served, err := server.New(server.Config{Listener: listener, Drivers: []server.Driver{driver}, Clock: s.simulation.Clock})
+			r.Must(err)
+			s.stops[part] = r.Go(served.Run)
+		}
+		s.starts[part]()
 	}
 	r.Go(s.simulation.Run)
 	return s
@@ -117,7 +122,7 @@ func TestRobotOnThreePortsIsOneRobot(t *testing.T) {
 
 		robots.stops[1]()
 		r.Until("it names the port that is gone", func() bool {
-			return strings.Contains(brokertest.APIList[node.Robot](t, b.URL, "robots")[0].Error, robots.addresses[1])
+			return strings.Contains(b.Log.String(), "port="+robots.addresses[1])
 		})
 	})
 }

@@ -72,6 +72,7 @@ func AddStartPoses(c *config.Config) problem.List {
 func (s *Scenario) addStartPoses() (warnings problem.List) {
 	loaded := map[string]startPoses{}
 	worlds := map[string]*worldfile.World{}
+	models := map[string]map[string]*worldfile.Model{}
 	for i := range s.Config.Players {
 		p := &s.Config.Players[i]
 		if _, done := loaded[p.WorldFile]; !done && p.WorldFile != "" {
@@ -82,15 +83,22 @@ func (s *Scenario) addStartPoses() (warnings problem.List) {
 			}
 			loaded[p.WorldFile] = startPosesOf(w)
 			worlds[p.WorldFile] = w
+			models[p.WorldFile] = modelsByName(w)
 		}
 		s.noteParameters(p.World, worlds[p.WorldFile])
 		starts := loaded[p.WorldFile]
 		if p.WorldFile == "" && (p.World == "" || p.World == s.Name) {
 			starts = s.starts
 		}
+		intervals := ownIntervals(p.StageDevices, models[p.WorldFile])
 		p.Settings = s.Config.Settings(*p)
 		for name, r := range p.Settings {
-			r.Start = starts[cmp.Or(r.Model, name)]
+			if start := starts[cmp.Or(r.Model, name)]; start != nil {
+				r.Start = new(*start)
+				r.Start.Intervals = intervals
+			} else {
+				r.Start = nil
+			}
 			p.Settings[name] = r
 		}
 	}
