@@ -66,7 +66,9 @@ type Atlas struct {
 	nextSurvey   chan struct{}   // closed when the survey that begins next has ended
 
 	witnesses map[string]*witness  // by address: the simulated servers that were surveyed since they last disconnected
-	heard     map[string]Statement // by broker: the latest that it has sent
+	isGateway map[string]bool      // by address, as last surveyed
+	heard     map[string]Statement // by broker: the latest that it has sent or replied
+	pushed    map[string]Statement // by broker: the latest that it has sent since the last exchange began
 }
 
 // New returns an atlas in which all servers are in the world "".
@@ -82,6 +84,8 @@ func New(c Config) *Atlas {
 		isOther:      map[string]bool{},
 		nextSurvey:   make(chan struct{}),
 		witnesses:    map[string]*witness{},
+		isGateway:    map[string]bool{},
+		pushed:       map[string]Statement{},
 		heard:        map[string]Statement{},
 	}
 }
@@ -193,6 +197,7 @@ func (a *Atlas) noteWitnesses(groups []group) {
 	defer a.mu.Unlock()
 	for _, w := range slices.Concat(groups...) {
 		a.witnesses[w.address] = w
+		a.isGateway[w.address] = w.isGateway
 	}
 }
 

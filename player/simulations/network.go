@@ -2,6 +2,7 @@ package simulations
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"strings"
 
@@ -11,8 +12,8 @@ import (
 // Network reaches the other brokers.
 type Network struct {
 	Self string // this broker's identifier
-	// Exchange sends a statement to all reachable brokers, and returns theirs. isComplete reports whether all have answered.
-	Exchange func(ctx context.Context, own Statement) (others []Statement, isComplete bool)
+	// Exchange sends a statement to all reachable brokers, and returns theirs by broker. isComplete reports whether all have answered.
+	Exchange func(ctx context.Context, own Statement) (others map[string]Statement, isComplete bool)
 }
 
 // Join lets the atlas agree with other brokers. Call it before Run, and call Review when another broker becomes reachable.
@@ -27,7 +28,26 @@ func (a *Atlas) Answer(broker string, theirs Statement) Statement {
 		a.Review()
 	}
 	a.heard[broker] = theirs
+	a.pushed[broker] = theirs
 	return own
+}
+
+// exchange is Network.Exchange. The next decision rests on its replies alone, so any other statement is news.
+func (a *Atlas) exchange(ctx context.Context, own Statement) (others map[string]Statement, isComplete bool) {
+	a.mu.Lock()
+	clear(a.pushed)
+	a.mu.Unlock()
+	others, isComplete = a.network.Exchange(ctx, own)
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	clear(a.heard)
+	maps.Copy(a.heard, others)
+	for broker, theirs := range a.pushed {
+		if !theirs.equal(others[broker]) { // it may be newer than the reply
+			a.Review()
+		}
+	}
+	return others, isComplete
 }
 
 // HasSimulators reports whether some server is known to be simulated, or to have been.
@@ -51,7 +71,11 @@ func (a *Atlas) statement(p places) Statement {
 		w := a.witnesses[address]
 		if known, isPlaced := p[address]; isPlaced {
 			s.Claims = append(s.Claims, Claim{Broker: a.network.Self, Address: address, ID: w.id, World: known.world, Since: known.since})
-			s.IsFixed = s.IsFixed || w.isGateway || a.config.IsPaired
+		}
+	}
+	for _, server := range a.config.Servers() { // also a disconnected one, which returns in the same world
+		if _, isPlaced := p[server.Address]; isPlaced && (a.config.IsPaired || a.isGateway[server.Address]) {
+			s.IsFixed = true
 		}
 	}
 	return s
@@ -67,7 +91,7 @@ func (a *Atlas) placeInNetwork(ctx context.Context, before places, groups []grou
 	if len(own.Claims) == 0 || a.network.Exchange == nil {
 		return next, true
 	}
-	others, isComplete := a.network.Exchange(ctx, own)
+	others, isComplete := a.exchange(ctx, own)
 	claims := slices.Clone(own.Claims)
 	isFixed := own.IsFixed
 	for _, s := range others {

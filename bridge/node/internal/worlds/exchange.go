@@ -51,7 +51,7 @@ func (e *Exchange) answer(_ context.Context, q *question) ([]byte, error) {
 	return json.Marshal(e.atlas.Answer(q.Simulations.Broker, q.Simulations.Statement))
 }
 
-func (e *Exchange) ask(ctx context.Context, own simulations.Statement) (others []simulations.Statement, isComplete bool) {
+func (e *Exchange) ask(ctx context.Context, own simulations.Statement) (others map[string]simulations.Statement, isComplete bool) {
 	brokers, err := e.network.ReachableUrgently(ctx)
 	if err != nil {
 		return nil, false
@@ -60,8 +60,9 @@ func (e *Exchange) ask(ctx context.Context, own simulations.Statement) (others [
 	send := func(ctx context.Context, to api.BrokerID, robot string, q *question) (json.RawMessage, error) {
 		return e.network.Ask(ctx, to, robot, q)
 	}
-	for _, statement := range poll.Ask[simulations.Statement](ctx, brokers, func(api.BrokerID) *question { return q }, send) {
-		others = append(others, statement)
+	others = map[string]simulations.Statement{}
+	for broker, statement := range poll.Ask[simulations.Statement](ctx, brokers, func(api.BrokerID) *question { return q }, send) {
+		others[string(broker)] = statement
 	}
 	return others, len(others) == len(brokers)
 }
