@@ -42,15 +42,7 @@ func (g *Group) each(part func(*Robot) error) {
 
 // Stop calls stop for each robot, and returns how many have stopped.
 func (g *Group) Stop(ctx context.Context, stop func(ctx context.Context, robot string) error) (stopped int) {
-	g.each(func(r *Robot) error {
-		if err := stop(ctx, r.Name); err != nil {
-			return err
-		}
-		if !r.Start.isBuiltIn() {
-			r.watchStop(ctx)
-		}
-		return nil
-	})
+	g.each(func(r *Robot) error { return stop(ctx, r.Name) })
 	for _, r := range g.robots {
 		if r.err == nil {
 			stopped++
@@ -60,10 +52,16 @@ func (g *Group) Stop(ctx context.Context, stop func(ctx context.Context, robot s
 }
 
 // Place puts the robots and other models back. All are placed before any is nudged, because one may
-// stand on another's start. Driven robots are placed last, because they leave at once.
+// stand on another's start. Driven robots are placed again at the end, because they leave at once.
 // It returns the simulated time in s of the last placement.
 func (g *Group) Place(ctx context.Context, models Models) (placedAt float64, warnings []string) {
 	g.isPlaced = true
+	g.each(func(r *Robot) error {
+		if !r.Start.isBuiltIn() {
+			r.watchStop(ctx)
+		}
+		return nil
+	})
 	stopOpening := g.openGrippers(ctx)
 	var placing sync.WaitGroup
 	if models != NoModels {
@@ -73,9 +71,6 @@ func (g *Group) Place(ctx context.Context, models Models) (placedAt float64, war
 	g.each(func(r *Robot) error {
 		if r.Start.isBuiltIn() && r.Simulation.isPaused(ctx) {
 			r.stepping = &g.stepping
-		}
-		if r.isDriven {
-			return nil
 		}
 		return r.place(ctx)
 	})

@@ -26,7 +26,7 @@ func TestTrialOfDrivenRobotCountsFromItsPlacement(t *testing.T) {
 				t.Errorf("master %v: the trial has %d readings of the first step", isMaster, len(got))
 			}
 			s.do(func() {
-				if s.placings != 1 {
+				if s.placings != 2 { // with the others, and just before the trial
 					t.Errorf("master %v: the robot was placed %d times", isMaster, s.placings)
 				}
 			})
