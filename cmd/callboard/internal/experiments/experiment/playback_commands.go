@@ -52,7 +52,7 @@ func (p *playback) ports() (all []lockstep.Port, err error) {
 			for k, d := range p.robots[index].described() {
 				owners[bare(d.Addr)] = index
 				isBase := k == 0 && d.Interf == player.InterfacePosition2D && !d.Annotation.Published
-				port.Devices = append(port.Devices, lockstep.PortDevice{Addr: bare(d.Addr), Driver: d.Driver, Robot: index, IsBase: isBase})
+				port.Devices = append(port.Devices, lockstep.PortDevice{Addr: bare(d.Addr), Alias: bare(d.Addr), Driver: d.Driver, Robot: index, IsBase: isBase})
 			}
 		}
 		port.Apply = func(h player.Header, body any) (any, bool) { return p.Handle(owners[bare(h.Addr)], h, body) }

@@ -31,6 +31,7 @@ type Port struct {
 // PortDevice is a device of a Port.
 type PortDevice struct {
 	Addr   player.Addr // its interface and index
+	Alias  player.Addr // that rules and recordings know it by; default: its address at the motion owner, or else Addr
 	Driver string
 	Robot  int  // an index in Stepper.Robots, or -1
 	IsBase bool // it is that robot's own position2d
@@ -56,6 +57,7 @@ type portRobot struct{ robot, index int }
 type device struct {
 	port  *port
 	addr  player.Addr
+	alias player.Addr // PortDevice.Alias
 	robot int         // an index in Stepper.Robots, or -1
 	model string      // the robot's name, or else its own
 	owned player.Addr // its address at the robot's motion owner; zero: it has none
@@ -124,7 +126,7 @@ func (p *Programs) newPorts() (ports []*port) {
 		port := &port{Driver: plan.Driver, run: p, handle: plan.Apply, beside: plan.Beside, number: plan.Number, devices: map[player.Addr]*device{}}
 		for _, served := range plan.Devices {
 			robot := served.Robot
-			d := &device{port: port, addr: served.Addr, robot: robot}
+			d := &device{port: port, addr: served.Addr, alias: served.Alias, robot: robot}
 			if port.devices[d.addr] = d; robot < 0 {
 				d.model = d.addr.String()
 				continue
@@ -169,6 +171,7 @@ func (d *device) apply(h player.Header, body any) (answer any, ok bool) {
 	h.Addr = d.addr
 	answer, ok = d.port.handle(h, body)
 	if ok && h.Type == player.Command && c.Sent != nil && d.robot >= 0 {
+		h.Addr = cmp.Or(d.alias, d.owned, d.addr)
 		c.Sent(d.robot, h, body)
 	}
 	return answer, ok

@@ -139,7 +139,7 @@ func (w *World) Ports() (all []lockstep.Port) {
 		port.Apply = func(h player.Header, body any) (any, bool) { return w.apply(c.byAddr[bare(h.Addr)], h, body) }
 		for _, d := range c.devices {
 			isBase := d.robot >= 0 && w.robots[d.robot][0] == d
-			port.Devices = append(port.Devices, lockstep.PortDevice{Addr: bare(d.addr), Driver: d.driver, Robot: d.robot, IsBase: isBase})
+			port.Devices = append(port.Devices, lockstep.PortDevice{Addr: bare(d.addr), Alias: bare(d.alias), Driver: d.driver, Robot: d.robot, IsBase: isBase})
 		}
 		all = append(all, port)
 	}
