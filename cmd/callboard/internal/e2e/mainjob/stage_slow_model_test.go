@@ -20,7 +20,7 @@ func TestReloadsKeepTheRateOfASlowStageModel(t *testing.T) {
 		stage.stepsPerUpdate.Store(5)
 		_, port, err := net.SplitHostPort(stage.server.Address)
 		r.Must(err)
-		r.WriteFile("slow.world", `position ( name "r0" ranger ( update_interval 500 sensor ( ) ) )`)
+		r.WriteFile("slow.world", `position ( name "r0" update_interval 500 ranger ( update_interval 100000 sensor ( ) ) )`)
 		r.WriteFile("slow.cfg", `driver ( name "stage" provides [ "`+port+`:position2d:0" ] worldfile "slow.world" model "r0" )`)
 		const settings = "[[player]]\ncfg = \"slow.cfg\"\nmax_speed = %d\n"
 		r.WriteFile("stage.toml", fmt.Sprintf(settings, 1))
