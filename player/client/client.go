@@ -88,9 +88,7 @@ const portHint = "does Player run at this port? Its default is 6665"
 
 // once runs one session and returns how long it stood.
 func (c *Client) once(ctx context.Context) (time.Duration, error) {
-	dialing, cancel := context.WithTimeout(ctx, c.cfg.ConnectTimeout)
-	conn, err := c.dial(dialing)
-	cancel()
+	conn, err := c.dial(ctx)
 	if err != nil {
 		c.counters.failedDials.Add(1)
 		if errors.Is(err, syscall.ECONNREFUSED) {
@@ -113,10 +111,12 @@ func (c *Client) once(ctx context.Context) (time.Duration, error) {
 }
 
 func (c *Client) dial(ctx context.Context) (net.Conn, error) {
-	if c.cfg.Ports.IsZero() {
-		return c.cfg.Dial(ctx, c.cfg.Address)
+	if !c.cfg.Ports.IsZero() {
+		return joined.Dial(ctx, c.cfg.Dial, c.cfg.Address, c.cfg.Ports, c.cfg.ConnectTimeout)
 	}
-	return joined.Dial(ctx, c.cfg.Dial, c.cfg.Address, c.cfg.Ports)
+	ctx, cancel := context.WithTimeout(ctx, c.cfg.ConnectTimeout)
+	defer cancel()
+	return c.cfg.Dial(ctx, c.cfg.Address)
 }
 
 // homeSocket returns the connection to Config.Address itself.

@@ -16,8 +16,15 @@ func (c *Client) Sync(ctx context.Context) error {
 	if err != nil || len(s.listed) == 0 {
 		return err
 	}
+	if err := c.syncPortOf(ctx, s.listed[0]); err != nil {
+		return err
+	}
+	return c.syncOtherPorts(ctx, s)
+}
+
+func (c *Client) syncPortOf(ctx context.Context, device player.Addr) error {
 	// The server answers this itself, in order, however busy its drivers are.
-	err = c.Request(ctx, player.Addr{Interf: player.InterfacePlayer}, player.PlayerDriverinfo, &iface.DeviceDriverinfo{Addr: s.listed[0]}, nil)
+	err := c.Request(ctx, player.Addr{Interf: player.InterfacePlayer}, player.PlayerDriverinfo, &iface.DeviceDriverinfo{Addr: device}, nil)
 	if refused := new(*NackError); errors.As(err, refused) {
 		return nil
 	}

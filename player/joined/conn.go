@@ -2,10 +2,12 @@ package joined
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"slices"
 	"sync"
@@ -27,6 +29,8 @@ type Conn struct {
 	isLeaving atomic.Bool
 	running   sync.WaitGroup
 
+	bannerWait time.Duration
+
 	mu      sync.Mutex
 	router  *router
 	failure error // why the pipe was closed
@@ -41,12 +45,32 @@ type arrival struct {
 }
 
 // Dial connects to a home port, and to those of the ports that it borrows from which answer. The
-// connection ends when a further one does. ctx must have a deadline.
-func Dial(ctx context.Context, dial Dialer, address string, p Ports) (*Conn, error) {
-	deadline, _ := ctx.Deadline()
-	others := greeter{dial: dial, patience: time.Until(deadline) / 2}
+// connection ends when a further one does. timeout applies to connecting, and again to the banner.
+func Dial(ctx context.Context, dial Dialer, address string, p Ports, timeout time.Duration) (*Conn, error) {
+	dialing, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	socket, err := dial(dialing, address)
+	if err != nil {
+		return nil, err
+	}
+	c := &Conn{addresses: []string{address}, sockets: []net.Conn{socket}}
+	connectedAt := time.Now()
+	banner, err := awaitBanner(ctx, socket, timeout)
+	c.bannerWait = time.Since(connectedAt)
+	others := greeter{dial: dial, patience: timeout / 2}
+	if err == nil { // the process is not blocked now, so a silent port is at fault itself
+		c.join(ctx, others, p)
+	} else {
+		c.router = newRouter(Ports{})
+	}
+	c.start(context.WithoutCancel(ctx), others, arrival{banner: banner, err: err})
+	return c, nil
+}
+
+// join adds the other ports that answer.
+func (c *Conn) join(ctx context.Context, others greeter, p Ports) {
 	sockets, failures := others.greetAll(ctx, p.Addresses())
-	c := &Conn{addresses: []string{address}, failures: failures}
+	c.failures = failures
 	answering := Ports{Lent: p.Lent}
 	for _, b := range p.Borrowed {
 		if failures[b.Address] == nil {
@@ -59,18 +83,14 @@ func Dial(ctx context.Context, dial Dialer, address string, p Ports) (*Conn, err
 		c.addresses = append(c.addresses, at)
 		c.sockets = append(c.sockets, sockets[at])
 	}
-	socket, err := dial(ctx, address)
-	if err != nil {
-		return nil, errors.Join(err, c.each(net.Conn.Close))
-	}
-	c.sockets = slices.Insert(c.sockets, home, socket)
 	c.router = newRouter(answering)
-	c.start(context.WithoutCancel(ctx), others)
-	return c, nil
+	for _, b := range c.missing {
+		c.router.missing = append(c.router.missing, b.AtHome())
+	}
 }
 
-// start begins to read the ports that have answered, and to retry the others.
-func (c *Conn) start(ctx context.Context, others greeter) {
+// start begins to read the ports that have answered, and to retry the others. first has the home port's banner.
+func (c *Conn) start(ctx context.Context, others greeter, first arrival) {
 	ctx, cancel := context.WithCancel(ctx)
 	clientEnd, ownEnd := net.Pipe()
 	c.Conn = clientEnd
@@ -88,7 +108,10 @@ func (c *Conn) start(ctx context.Context, others greeter) {
 		})
 	}
 	c.running.Go(func() {
-		err := c.merge(arrivals, ownEnd)
+		err := cmp.Or(writeBanner(ownEnd, first.banner), first.err)
+		if err == nil {
+			err = c.merge(arrivals, ownEnd)
+		}
 		c.mu.Lock()
 		c.failure = err
 		c.mu.Unlock()
@@ -102,6 +125,19 @@ func (c *Conn) Unreachable() map[string]error { return c.failures }
 
 // Missing returns the devices of those ports.
 func (c *Conn) Missing() []Borrowed { return c.missing }
+
+// BannerWait returns how long Dial has waited for the home port's banner.
+func (c *Conn) BannerWait() time.Duration { return c.bannerWait }
+
+// Commanded returns a device of each other port that has been sent a command.
+func (c *Conn) Commanded() []Borrowed {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return slices.Collect(maps.Values(c.router.commanded))
+}
+
+// Drop closes another port, which ends the connection.
+func (c *Conn) Drop(address string) { c.sockets[slices.Index(c.addresses, address)].Close() }
 
 // blame adds the address to the error of a port other than the home port.
 func (c *Conn) blame(port int, err error) error {
@@ -120,12 +156,6 @@ func readPort(port int, socket net.Conn, to chan<- arrival, ended <-chan struct{
 			return next.err == nil
 		case <-ended:
 			return false
-		}
-	}
-	if port == home { // the greeter has read the banners of the others
-		banner, err := readBanner(in)
-		if !send(arrival{banner: banner, err: err}) {
-			return
 		}
 	}
 	for {
@@ -153,11 +183,16 @@ func (c *Conn) merge(arrivals <-chan arrival, out io.Writer) error {
 	}
 }
 
-func (c *Conn) deliver(next arrival, out io.Writer) error {
-	if next.banner != nil {
-		_, err := out.Write(next.banner)
-		return err
+// writeBanner passes on even a part of a banner, so that the client can say what is wrong with it.
+func writeBanner(out io.Writer, banner []byte) error {
+	if len(banner) == 0 {
+		return nil
 	}
+	_, err := out.Write(banner)
+	return err
+}
+
+func (c *Conn) deliver(next arrival, out io.Writer) error {
 	c.mu.Lock()
 	messages, err := c.router.receive(next.port, next.message)
 	c.mu.Unlock()

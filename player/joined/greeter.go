@@ -3,8 +3,10 @@ package joined
 import (
 	"cmp"
 	"context"
+	"errors"
 	"io"
 	"net"
+	"os"
 	"sync"
 	"time"
 
@@ -24,7 +26,7 @@ type greeter struct {
 	patience time.Duration // for one attempt
 }
 
-// greet returns a connection whose banner has been read. A tunnel accepts one even without a server.
+// greet returns a connection whose server has answered a request. A tunnel accepts one even without a server.
 func (g greeter) greet(ctx context.Context, address string) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, g.patience)
 	defer cancel()
@@ -33,7 +35,9 @@ func (g greeter) greet(ctx context.Context, address string) (net.Conn, error) {
 		return nil, err
 	}
 	keep := context.AfterFunc(ctx, func() { socket.Close() })
-	_, err = readBanner(socket)
+	if _, err = readBanner(socket); err == nil {
+		err = askForDevices(socket)
+	}
 	if isKept := keep(); err != nil || !isKept {
 		socket.Close()
 		return nil, cmp.Or(ctx.Err(), err)
@@ -73,8 +77,39 @@ func (g greeter) await(ctx context.Context, address string) {
 	}
 }
 
+// askForDevices waits for a port's device list, and discards it.
+func askForDevices(socket net.Conn) error {
+	request := player.Header{Addr: player.Addr{Interf: player.InterfacePlayer}, Type: player.Request, Subtype: player.PlayerDevlist}
+	if _, err := socket.Write(encode(player.Message{Header: request})); err != nil {
+		return err
+	}
+	for {
+		switch m, err := player.ReadMessage(socket, player.MaxBody); {
+		case err != nil:
+			return err
+		case m.Interf != player.InterfacePlayer || m.Subtype != player.PlayerDevlist:
+		case m.Type == player.Ack:
+			return nil
+		default:
+			return errors.New("it refuses to list its devices")
+		}
+	}
+}
+
+// awaitBanner is readBanner with a time limit. After an error, the socket may be unusable.
+func awaitBanner(ctx context.Context, socket net.Conn, limit time.Duration) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	keep := context.AfterFunc(ctx, func() { socket.Close() })
+	banner, err := readBanner(socket)
+	if !keep() {
+		return banner, os.ErrDeadlineExceeded
+	}
+	return banner, err
+}
+
 func readBanner(from io.Reader) ([]byte, error) {
 	banner := make([]byte, player.BannerSize)
-	_, err := io.ReadFull(from, banner)
-	return banner, err
+	n, err := io.ReadFull(from, banner)
+	return banner[:n], err
 }

@@ -23,6 +23,10 @@ type router struct {
 	sources map[Device]placed // by alias
 	aliases map[placed]Device
 	lent    []Device
+	missing []Device // aliases, which must not lead to a device of the home port
+
+	addresses []string         // of the other ports
+	commanded map[int]Borrowed // by port: the device of its latest command
 
 	homeAddr player.Addr           // has the host and port that the home port's server puts into addresses
 	awaited  map[uint8][]*exchange // by subtype, oldest first
@@ -37,6 +41,8 @@ type exchange struct {
 func newRouter(p Ports) *router {
 	addresses := p.Addresses()
 	r := &router{ports: 1 + len(addresses), sources: map[Device]placed{}, aliases: map[placed]Device{}, lent: p.Lent, awaited: map[uint8][]*exchange{}}
+	r.addresses = addresses
+	r.commanded = map[int]Borrowed{}
 	for _, b := range p.Borrowed {
 		source := placed{1 + slices.Index(addresses, b.Address), b.Device}
 		r.sources[b.AtHome()] = source
@@ -47,8 +53,15 @@ func newRouter(p Ports) *router {
 
 // route readdresses a message of the client, and returns the ports that get it.
 func (r *router) route(m *player.Message) (ports []int) {
+	alias := subject(*m)
+	if m.Interf != player.InterfacePlayer && slices.Contains(r.missing, alias) {
+		return nil
+	}
 	ports = []int{home}
-	if source, isBorrowed := r.sources[subject(*m)]; isBorrowed {
+	if source, isBorrowed := r.sources[alias]; isBorrowed {
+		if m.Type == player.Command {
+			r.commanded[source.port] = Borrowed{Address: r.addresses[source.port-1], Device: source.Device, Alias: alias.Index}
+		}
 		setSubject(m, source.Addr())
 		ports = []int{source.port}
 	}
@@ -140,7 +153,7 @@ func (r *router) visible(port int, listed []player.Addr) (all []player.Addr) {
 		_, isShadowed := r.sources[d]
 		if alias, isBorrowed := r.aliases[placed{port, d}]; isBorrowed {
 			all = append(all, r.atHome(alias))
-		} else if port == home && !isShadowed && !slices.Contains(r.lent, d) {
+		} else if port == home && !isShadowed && !slices.Contains(r.lent, d) && !slices.Contains(r.missing, d) {
 			all = append(all, a)
 		}
 	}

@@ -244,7 +244,7 @@ func (m *Machine) refuseArm(c *Command) bool {
 func (m *Machine) Arms() ArmMemory {
 	return ArmMemory{
 		Moving:   m.arms.inState(partMoving, partUnstopped),
-		Stopping: append(m.arms.inState(partStopDue, partStopSent, partStopCovered), m.arms.stillMoving()...),
+		Stopping: slices.Concat(m.arms.inState(partStopDue, partStopSent, partStopCovered), m.arms.stillMoving(), m.deferredParts()),
 		Gripping: m.arms.inState(partGripping),
 	}
 }

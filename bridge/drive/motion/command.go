@@ -76,6 +76,8 @@ type Command struct {
 	limitedBy []string
 	pausedBy  []string
 	endedBy   *LimitError // of a goal
+
+	unreached []player.Addr // see Unreached
 }
 
 // endAt sets the end of a velocity, unless the command timeout ends it sooner.

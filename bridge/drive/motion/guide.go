@@ -83,6 +83,12 @@ func (m *Machine) clearWay(now time.Time, c *Command) (a Action, needed bool) {
 func (m *Machine) beginRecall(now time.Time, a Action) Action {
 	m.recalling, m.unparked, m.parking = true, true, false
 	for _, d := range m.devices {
+		if d.guided && slices.Contains(m.missing, d.addr) {
+			d.due = cmp.Or(d.due, a.Reason)
+		}
+	}
+	m.deferStops(now)
+	for _, d := range m.devices {
 		if !m.drives(d.addr) {
 			continue
 		}

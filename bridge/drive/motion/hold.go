@@ -45,6 +45,8 @@ type HoldState struct {
 	Refusal  error // a guide may still be driving, or an arm moving
 	Storing  bool  // the first attempt to store this state has not ended
 	StoreErr error
+
+	Unreached []player.Addr // missing devices, which get the stop when they return
 }
 
 // HoldState returns the current state.
@@ -56,6 +58,8 @@ func (m *Machine) HoldState() HoldState {
 		Refusal:  m.refusal,
 		Storing:  m.unkept || m.keeping && m.keepErr == nil,
 		StoreErr: m.keepErr,
+
+		Unreached: m.Deferred(),
 	}
 }
 
@@ -170,6 +174,7 @@ func (m *Machine) stopAll() {
 	m.StopArms()
 	if m.connected {
 		m.progress = stopDue
+		m.stopMissing(Held)
 		for _, a := range m.listed {
 			m.device(a)
 		}

@@ -42,6 +42,8 @@ type device struct {
 	opaque   bool // its last message had an unknown effect
 	reducing bool // the velocity of motion has been lowered, and must be sent again
 	carried  bool // it came from an earlier machine, and no connection has listed it yet: see Succeed
+
+	awaitsListing bool // its stop was deferred, and its port has returned
 }
 
 // Machine owns the motion of one robot. The zero value is disconnected and owes no stop.
@@ -80,6 +82,7 @@ type Machine struct {
 	guidance
 	restriction
 	holding
+	absence
 	repetition
 	arms      arms
 	diary     diary
@@ -114,6 +117,7 @@ func (m *Machine) Inherit() { m.inherited, m.record = true, unknown }
 func (m *Machine) Connected(devices []player.Addr) {
 	m.connected, m.listed, m.haltAt = true, devices, time.Time{}
 	m.dropForeignDevices()
+	m.stopReturned()
 	if m.hasHolds() || m.progress != stopConfirmed {
 		m.stopAll()
 	}

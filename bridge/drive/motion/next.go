@@ -96,6 +96,7 @@ func (m *Machine) expire(now time.Time) {
 
 // work prefers stops to commands, and commands to bookkeeping.
 func (m *Machine) work(now time.Time) Action {
+	m.deferStops(now)
 	for _, d := range m.devices {
 		if d.due != "" && !d.needsRecall() {
 			return m.halt(now, d, d.due)
@@ -139,6 +140,8 @@ func (m *Machine) work(now time.Time) Action {
 		return Action{Op: Confirm}
 	case !m.confirming && m.arms.has(partStopSent):
 		return Action{Op: Confirm}
+	case !m.recording && m.isDeferralUnrecorded:
+		return Action{Op: Record, Owed: true}
 	case m.mayPark():
 		return Action{Op: Park}
 	case !m.recording && !m.parking && m.record != cleared && !m.Owes() && (m.ending || !now.Before(m.clearAt)):
@@ -256,6 +259,10 @@ func (m *Machine) begin(now time.Time, a Action) Action {
 		m.beginKeep()
 	case Record:
 		m.recording, m.record = true, unknown
+		if a.Owed {
+			a.Devices = slices.Clone(m.deferred)
+			m.isDeferralUnrecorded = false
+		}
 	}
 	return a
 }

@@ -20,6 +20,9 @@ func (m *Machine) widen(c *Command) {
 	if c.Scope == Robot {
 		m.StopArms()
 	}
+	if c.Scope == Robot || m.drives(c.Device) {
+		m.stopMissing(Requested)
+	}
 	for _, a := range m.listed {
 		m.device(a)
 	}

@@ -190,6 +190,10 @@ func (p *Pilot) answerHold(o *holdChange, state motion.HoldState, unstored strin
 		return nil, unconfirmedHold(o.name, "its Player server has not answered", warnings)
 	case o.known.name == protocol.CommandTake && !state.Taken:
 		return nil, o.heldAgain(state.Holds[len(state.Holds)-1:])
+	case len(state.Unreached) > 0 && o.known.name == protocol.CommandTake: // the taker must be able to drive
+		warnings = append(warnings, p.describeUnreached(state.Unreached))
+	case len(state.Unreached) > 0:
+		return nil, unconfirmedHold(o.name, p.describeUnreached(state.Unreached), warnings)
 	}
 	return holdResult(protocol.HoldResult{Warnings: warnings, LockedOut: o.Hold.IsLockout()}), nil
 }
@@ -264,7 +268,7 @@ func describeHold(s motion.HoldState) *protocol.Hold {
 	latest := s.Holds[len(s.Holds)-1]
 	return &protocol.Hold{
 		By: latest.By, Rule: latest.Rule, Since: latest.Since, All: new(s.Holds.Entries()),
-		Taken: s.Taken, Confirmed: s.Stopped && s.Refusal == nil,
+		Taken: s.Taken, Confirmed: s.Stopped && s.Refusal == nil && len(s.Unreached) == 0,
 	}
 }
 

@@ -2,6 +2,7 @@ package pilot
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"callboard/bridge/drive/holds"
@@ -21,13 +22,6 @@ func (p *Pilot) inherit() {
 		m.SetHolds(legacy.Holds.With(m.HoldState().Holds...))
 		p.applyOrders(m)
 	})
-}
-
-// SetMissing precedes Connected, with the configured devices that the connection lacks.
-func (p *Pilot) SetMissing(devices []player.Addr) {
-	if p.config.Ledger.SetMissing(p.config.Account, devices) {
-		p.update((*motion.Machine).Inherit)
-	}
 }
 
 // Succeed takes over from the robot's ended pilot. Recorded stops and holds follow their devices
@@ -51,13 +45,14 @@ func (p *Pilot) Legacy() ledger.Legacy {
 	return ledger.Legacy{Robot: p.config.Account, OwesStop: p.machine.Owes(), Holds: p.machine.HoldState().Holds}
 }
 
-func (p *Pilot) record(ctx context.Context, owed bool) {
+// record stores that a stop is owed, or no longer is. deferred are missing devices that it is also owed to.
+func (p *Pilot) record(ctx context.Context, owed bool, deferred []player.Addr) {
 	ctx, cancel := context.WithTimeout(ctx, storeTime)
 	defer cancel()
 	var err error
 	if owed {
 		listed, _ := p.server.Connection.Devices() // none, if the connection has just ended
-		err = p.config.Ledger.OweStops(ctx, p.config.Account, listed)
+		err = p.config.Ledger.OweStops(ctx, p.config.Account, slices.Concat(listed, deferred))
 	} else {
 		err = p.config.Ledger.ClearStops(ctx, p.config.Account)
 	}

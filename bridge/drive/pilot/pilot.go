@@ -291,7 +291,8 @@ func (p *Pilot) perform(ctx context.Context, a motion.Action) {
 		p.running.Go(func() { p.keep(ctx, list) })
 	case motion.Record:
 		owed := a.Owed
-		p.running.Go(func() { p.record(ctx, owed) })
+		deferred := a.Devices
+		p.running.Go(func() { p.record(ctx, owed, deferred) })
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"callboard/bridge/drive/motion"
 	"callboard/bridge/drive/sender"
 	"callboard/player"
+	"callboard/player/client"
 	"callboard/subscribe/protocol"
 )
 
@@ -48,9 +49,11 @@ func (p *Pilot) Do(ctx context.Context, m protocol.Command) (any, error) {
 	if o.changesHold() {
 		return p.changeHold(ctx, o, m)
 	}
+	var stopErr error
 	if o.switchesMotorsOff() && p.clock.isSimulated.Load() { // a simulator would drive on
-		if _, err := p.Do(ctx, stopFor(m)); err != nil {
-			return nil, err
+		_, stopErr = p.Do(ctx, stopFor(m))
+		if stopErr != nil && !errors.Is(stopErr, motion.ErrUnreached) {
+			return nil, stopErr
 		}
 	}
 	if o.NeedsProgram() {
@@ -65,9 +68,10 @@ func (p *Pilot) Do(ctx context.Context, m protocol.Command) (any, error) {
 	}}
 	err = p.await(c, t)
 	if err == nil && !known.request && p.confirms(c) {
-		if p.server.Connection.Sync(ctx) != nil {
-			err = p.expired(c)
-		}
+		err = p.confirmCall(c)
+	}
+	if err == nil {
+		err = cmp.Or(stopErr, p.checkReach(c))
 	}
 	if err != nil {
 		return nil, err
@@ -90,6 +94,19 @@ func (p *Pilot) confirms(c *call) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.drive == nil && c.Started() && (c.Scope != motion.Known || p.server.Connection.Native())
+}
+
+func (p *Pilot) confirmCall(c *call) error {
+	switch err := p.server.Connection.Sync(c.ctx); {
+	case errors.Is(err, client.ErrPortSilent):
+		if c.Scope == motion.Robot {
+			p.update((*motion.Machine).Inherit) // so the stop is repeated until it is confirmed
+		}
+		return translate(err, c.server.Address, p.name, c.known)
+	case err != nil:
+		return p.expired(c)
+	}
+	return nil
 }
 
 // await submits a call and returns its outcome.

@@ -42,7 +42,7 @@ func (g *Group) each(part func(*Robot) error) {
 
 // Stop calls stop for each robot, and returns how many have stopped.
 func (g *Group) Stop(ctx context.Context, stop func(ctx context.Context, robot string) error) (stopped int) {
-	g.each(func(r *Robot) error { return stop(ctx, r.Name) })
+	g.each(func(r *Robot) error { return r.noteUnreached(stop(ctx, r.Name)) })
 	for _, r := range g.robots {
 		if r.err == nil {
 			stopped++

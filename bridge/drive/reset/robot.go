@@ -4,7 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 
+	"callboard/bridge/drive/motion"
 	"callboard/bridge/drive/sender"
 	"callboard/internal/longlock"
 	"callboard/player"
@@ -57,6 +60,17 @@ type Robot struct {
 
 func (r *Robot) command(ctx context.Context, name string, args ...any) (any, error) {
 	return r.Do(sender.With(ctx, r.sender), protocol.Command{Robot: r.Name, Name: name, Args: args})
+}
+
+// noteUnreached turns the error of a stop into a warning, if it has missed only the devices of an unreachable port.
+func (r *Robot) noteUnreached(err error) error {
+	if !errors.Is(err, motion.ErrUnreached) {
+		return err
+	}
+	if warning := strings.TrimPrefix(protocol.ProblemOf(err).Message, r.Name+": "); !slices.Contains(r.warnings, warning) {
+		r.warnings = append(r.warnings, warning)
+	}
+	return nil
 }
 
 // place puts the robot at its start. Stage's odometry is set last, so that it keeps nothing of a nudge.
@@ -130,7 +144,7 @@ func (r *Robot) clearStall(ctx context.Context) error {
 		_, count, _ := r.Readings.watch()
 		return !next.IsStalled || count >= before+nudgeReadings
 	})
-	if _, stopErr := r.command(context.WithoutCancel(ctx), "stop"); err != nil || stopErr != nil {
+	if _, stopErr := r.command(context.WithoutCancel(ctx), "stop"); err != nil || r.noteUnreached(stopErr) != nil {
 		return errors.Join(err, stopErr)
 	}
 	if limited, isLimited := result.(protocol.Limited); reading.IsStalled && isLimited {

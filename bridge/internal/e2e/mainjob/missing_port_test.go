@@ -29,7 +29,9 @@ func TestBaseWorksWithoutItsOtherPorts(t *testing.T) {
 		r.Must(err)
 		r.Until("the base drives", func() bool { return robots.x(r) > 0.3 })
 		_, err = client.Command(t.Context(), callboard.Command{Robot: "r0", Name: "stop"})
-		r.Must(err)
+		if err == nil || !strings.Contains(err.Error(), "position2d:1 at "+robots.addresses[avoiderPort]) {
+			t.Errorf("the stop answers %v; want an error that names the avoider", err)
+		}
 		robots.expectAtRest(t)
 		if matches, blindFor := scans.drain(); len(matches) > 0 || len(blindFor) == 0 {
 			t.Errorf("the missing scanner matches at %v, and is blind for %v", matches, blindFor)
