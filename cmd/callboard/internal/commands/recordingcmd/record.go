@@ -79,7 +79,7 @@ lost. In all these cases, record keeps the file and exits with status 1.`,
 			if c.String("o") == "" {
 				return cmdutil.Usagef("-o FILE missing, expected the file to write, such as lab.log or lab.mcap")
 			}
-			command := recordedCommand{words: c.Args().Slice(), brokers: cmdutil.TextsOf(c, "broker")}
+			command := recordedCommand{words: c.Args().Slice()}
 			if err := command.check(); err != nil {
 				return err
 			}
@@ -100,7 +100,7 @@ lost. In all these cases, record keeps the file and exits with status 1.`,
 			}
 			var started <-chan struct{}
 			if c.IsSet("broker") {
-				if started, err = recordBroker(ctx, env, c, &r, devices); err != nil {
+				if started, command.brokerURL, err = recordBroker(ctx, env, c, &r, devices); err != nil {
 					return err
 				}
 			}

@@ -19,8 +19,8 @@ const commandStopTime = 3 * time.Second
 
 // recordedCommand is the COMMAND of record.
 type recordedCommand struct {
-	words   []string // none: there is no command
-	brokers []string // of --broker
+	words     []string // none: there is no command
+	brokerURL string   // of the broker that is recorded, if one is
 }
 
 func (c recordedCommand) check() error {
@@ -60,8 +60,8 @@ func (c recordedCommand) run(ctx context.Context, env *cmdutil.Env, started <-ch
 		return errors.New("the command was not started")
 	}
 	cmd := exec.Command(c.words[0], c.words[1:]...)
-	if len(c.brokers) > 0 {
-		cmd.Env = append(cmd.Environ(), "CALLBOARD_URL="+c.brokers[0])
+	if c.brokerURL != "" {
+		cmd.Env = append(cmd.Environ(), "CALLBOARD_URL="+c.brokerURL)
 	}
 	cmd.Stdout = ownOutput(env.Stdout)
 	cmd.Stderr = ownOutput(env.Stderr)
