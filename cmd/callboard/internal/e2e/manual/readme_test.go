@@ -321,7 +321,7 @@ func (c *typed) stays(patterns ...string) {
 func (c *typed) says(patterns ...string) {
 	c.t.Helper()
 	patterns = slices.Clone(patterns)
-	late := time.After(2 * commandtest.Patience)
+	late := time.After(6 * commandtest.Patience) // a study prints nothing until its last run
 	for len(patterns) > 0 {
 		select {
 		case line, open := <-c.lines:
