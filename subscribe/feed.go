@@ -23,6 +23,7 @@ type feed struct {
 func newFeed(s *Session) *feed {
 	f := &feed{sessions: []*Session{s}, earlierOutages: map[historyID]*outage{}}
 	f.robot = view.NewRobot(f.test)
+	f.robot.Name = s.config.Robot
 	f.health.Robot = f.robot
 	f.health.Events.Robot = f.robot
 	f.health.IsSupplied = s.config.Sight != nil

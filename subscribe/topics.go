@@ -1,6 +1,7 @@
 package subscribe
 
 import (
+	"cmp"
 	"path"
 	"slices"
 	"strings"
@@ -68,7 +69,7 @@ func (s *Subscription) topicLack(sight view.Sight) (l condition.Lack) {
 		case d.Silent:
 			l = condition.Lack{Cause: condition.Silent, Of: d.Name, Why: d.Problem}
 		case d.Stale:
-			l = condition.Lack{Cause: condition.Stale, Of: d.Name, Why: d.Problem}
+			l = condition.Lack{Cause: condition.Stale, Of: d.Name, Why: cmp.Or(d.Problem, d.OffClock)}
 		case !d.Read && l.Cause == "":
 			l = condition.Lack{Cause: condition.NoReading, Of: d.Name, Why: d.Problem}
 		}

@@ -4,49 +4,55 @@ import (
 	"math"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
+	"callboard/player"
 	"callboard/player/server"
 )
 
 // probe is another broker's request for the clock of a robot's server.
 type probe struct {
+	robot     string
 	arrivedAt time.Time
-	answer    func(clock float64, isEcho bool)
+	answer    func(player.ClockReport)
 }
 
 // probes are those that wait for a round trip to one server. Its exported methods are for that
-// server's session.
+// server's session. A robot of "" stands for all.
 type probes struct {
 	mu      sync.Mutex
-	ask     func() // starts a round trip, unless one is in flight
+	ask     func(robot string) // starts a round trip, unless one is in flight
 	waiting []*probe
 }
 
+func (p *probe) isFor(robot string) bool { return robot == "" || robot == p.robot }
+
 // AttachProbes sets the function that starts a round trip.
-func (p *probes) AttachProbes(ask func()) {
+func (p *probes) AttachProbes(ask func(robot string)) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.ask = ask
 }
 
-// HasProbes reports whether any probe waits.
-func (p *probes) HasProbes() bool {
+// ProbedRobots returns the robot of each probe that waits.
+func (p *probes) ProbedRobots() (robots []string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return len(p.waiting) > 0
+	for _, one := range p.waiting {
+		robots = append(robots, one.robot)
+	}
+	return robots
 }
 
 // AnswerProbes takes a round trip, in order with the readings. It says nothing about the link
 // after it was sent, so later probes wait for the next one.
-func (p *probes) AnswerProbes(sent time.Time, clock float64, isEcho bool) {
+func (p *probes) AnswerProbes(robot string, sent time.Time, report player.ClockReport) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.waiting = slices.DeleteFunc(p.waiting, func(one *probe) bool {
-		isCovered := !sent.Before(one.arrivedAt)
+		isCovered := one.isFor(robot) && !sent.Before(one.arrivedAt)
 		if isCovered {
-			one.answer(clock, isEcho)
+			one.answer(report)
 		}
 		return isCovered
 	})
@@ -59,11 +65,11 @@ func (p *probes) addProbe(one *probe) {
 		p.waiting = append(p.waiting, one)
 	}
 	p.mu.Unlock()
-	if ask == nil { // the session reports no round trips, so no delay may be excused
-		one.answer(math.NaN(), false)
+	if ask == nil { // the session reports no round trips
+		one.answer(player.ClockReport{Clock: math.NaN()})
 		return
 	}
-	ask()
+	ask(one.robot)
 }
 
 func (p *probes) removeProbe(one *probe) {
@@ -72,53 +78,26 @@ func (p *probes) removeProbe(one *probe) {
 	p.waiting = slices.DeleteFunc(p.waiting, func(other *probe) bool { return other == one })
 }
 
-// forwardProbe implements server.Config.Probe.
-func (p *port) forwardProbe(opened []server.Driver, answer func(clock float64, isEcho bool)) (cancel func()) {
-	remotes := p.remotesOf(opened)
-	switch {
-	case len(remotes) == 0:
-		answer(p.now(), true)
-	case len(remotes) > 1:
-		answer = p.afterAll(len(remotes), answer)
-	}
-	one := &probe{arrivedAt: time.Now(), answer: answer}
-	for r := range remotes {
-		r.addProbe(one)
-	}
-	return func() {
-		for r := range remotes {
-			r.removeProbe(one)
+// forwardProbe implements server.Prober.
+func (p *port) forwardProbe(of server.Driver, answer func(player.ClockReport)) (cancel func()) {
+	named, isNamed := of.(*robot)
+	if !isNamed {
+		if p.hasSeveralClocks() {
+			return nil
 		}
+		named = p.robots[0]
 	}
+	one := &probe{robot: named.name, arrivedAt: time.Now(), answer: answer}
+	named.remote.addProbe(one)
+	return func() { named.remote.removeProbe(one) }
 }
 
-// remotesOf returns the port's only server, or else those that a program reads.
-func (p *port) remotesOf(opened []server.Driver) map[*remote]bool {
-	remotes := map[*remote]bool{}
-	if first := p.robots[0].remote; first == p.robots[len(p.robots)-1].remote {
-		remotes[first] = true
+// hasSeveralClocks reports whether the port's robots may be those of different servers.
+func (p *port) hasSeveralClocks() bool {
+	first := p.robots[0].remote
+	if first != p.robots[len(p.robots)-1].remote {
+		return true
 	}
-	for _, driver := range opened {
-		if r, ok := driver.(*robot); ok {
-			remotes[r.remote] = true
-		}
-	}
-	return remotes
-}
-
-// afterAll joins the answers of several servers. They share no clock, so the port's stands in.
-func (p *port) afterAll(servers int, answer func(clock float64, isEcho bool)) func(clock float64, isEcho bool) {
-	var answered atomic.Int64
-	var lacksClock atomic.Bool
-	return func(clock float64, _ bool) {
-		if math.IsNaN(clock) {
-			lacksClock.Store(true)
-		}
-		isLast := answered.Add(1) == int64(servers)
-		if isLast && lacksClock.Load() {
-			answer(math.NaN(), false)
-		} else if isLast {
-			answer(p.now(), true)
-		}
-	}
+	upstream := first.client.Load()
+	return len(p.robots) > 1 && upstream != nil && upstream.HasSeveralClocks()
 }

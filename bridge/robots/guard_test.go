@@ -54,7 +54,7 @@ func TestLatchHoldsBeforeItsLimitEnds(t *testing.T) {
 	})
 	runUntilCleanup(t, r.Run)
 	events.is(t, "r0", protocol.RobotUp)
-	b.pub.Publish(player.Addr{Interf: player.InterfacePosition2D}, iface.DataPosition2DState, 1, &iface.Position2DData{Stall: 1})
+	b.pub.Publish(player.Addr{Interf: player.InterfacePosition2D}, iface.DataPosition2DState, float64(time.Now().UnixMicro())/1e6, &iface.Position2DData{Stall: 1})
 	if err := <-refusal; err == nil || !strings.Contains(err.Error(), "latch") {
 		t.Errorf("got %v, want the latch's refusal", err)
 	}

@@ -101,14 +101,10 @@ func (s *session) advanceAndUnlock() {
 
 // advance requires the testing lock.
 func (s *session) advance(now float64) {
-	wantsClock := s.isProbed()
 	for _, r := range s.robots {
 		r.advance(now)
-		wantsClock = wantsClock || r.core.WantsRoundTrip() || r.delayed && r.matching.Inputs().WantsRoundTrip()
 	}
-	if wantsClock && s.client != nil {
-		s.askClock()
-	}
+	s.askWantedClocks()
 }
 
 func (r *robot) advance(now float64) {
@@ -159,7 +155,7 @@ func (r *robot) notePause() {
 }
 
 func (r *robot) warnOfClocks() {
-	r.clockWarning.review(r.views()[0].Inputs())
+	r.clockWarning.review(r.name, r.views()[0].Inputs())
 	if r.warnedOfClocks {
 		return
 	}
@@ -173,50 +169,6 @@ func (r *robot) warnOfMirrors() {
 	if warning := r.matching.MirrorWarning(); warning != "" && warning != r.mirrorWarning {
 		r.mirrorWarning = warning
 		r.session.owner.comings.Warn("cannot tell which ranger a device mirrors", "robot", r.name, "detail", warning)
-	}
-}
-
-// takeClock takes the server's reply to a request for its clock.
-func (s *session) takeClock(asked time.Time, serverClock float64) {
-	s.testing.Lock()
-	defer s.testing.Unlock()
-	s.backlog.askedAt.Store(0)
-	if s.server.ROSSource != nil {
-		s.takeROSClock(asked, serverClock)
-		return
-	}
-	if math.IsNaN(serverClock) { // a gateway has passed on a pong
-		s.takeClocklessTrip(asked, time.Since(asked))
-	} else {
-		s.takeRoundTrip(asked, serverClock)
-	}
-	if s.isProbed() {
-		s.askClock()
-	}
-}
-
-// takeClocklessTrip measures the link, but excuses no delay. It requires the testing lock.
-func (s *session) takeClocklessTrip(asked time.Time, duration time.Duration) {
-	s.answerProbes(asked, math.NaN())
-	for _, r := range s.robots {
-		r.measureLink(duration)
-	}
-}
-
-// takeRoundTrip requires the testing lock.
-func (s *session) takeRoundTrip(asked time.Time, serverClock float64) {
-	s.answerProbes(asked, serverClock)
-	sent := s.owner.config.Clock.SecondsAt(asked)
-	for _, r := range s.robots {
-		for _, v := range r.views() {
-			v.Inputs().Echoing = s.client.IsEchoing()
-		}
-		r.core.RoundTrip(sent, serverClock)
-		if r.delayed {
-			r.matching.Inputs().Advance(s.now())
-			r.matching.Inputs().RoundTrip(sent, serverClock)
-		}
-		r.notePause()
 	}
 }
 

@@ -36,7 +36,10 @@ type robot struct {
 	shadow   *shadow.Robot        // of a standby; nil: it goes by itself
 	matched  []*subscribe.Matched // by what is being tested, of a pair
 	pilot    *pilot.Pilot
-	resumed  *int64        // µs: the last tick before a takeover, until a later one is tested
+	resumed  *int64 // µs: the last tick before a takeover, until a later one is tested
+
+	probedDevice concurrent.Pointer[player.Addr] // names it to a gateway that serves several servers
+
 	departed chan struct{} // closed when its last tick is tested; see session.depart
 
 	forgetting bool // forget has dropped an open ROS sensor, and the next session has yet to begin; guarded by the testing lock

@@ -80,14 +80,11 @@ func (s *session) takeROSClock(asked time.Time, serverClock float64) {
 		return
 	}
 	s.pong.CompareAndSwap(trip, nil)
+	report := player.ClockReport{Clock: trip.BridgeClock}
 	if trip.Simulated {
-		for _, r := range s.robots {
-			r.views()[0].Inputs().MayRunAtAnyRate = true
-		}
-		s.takeRoundTrip(trip.Ended.Add(-trip.Duration), serverClock)
-		return
+		report = player.ClockReport{Clock: serverClock, MayRunAtAnyRate: true, HasOtherClocks: !trip.RelaysClock}
 	}
-	s.takeClocklessTrip(trip.Ended.Add(-trip.Duration), trip.Duration)
+	s.takeRoundTrip(trip.Ended.Add(-trip.Duration), report)
 }
 
 func (m Memory) rosBridges() []members.Bridge {

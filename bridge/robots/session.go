@@ -51,6 +51,8 @@ type session struct {
 
 	pong concurrent.Pointer[rosrobot.RoundTrip] // of a ROS bridge, until takeClock takes it
 
+	relaysStamps bool // see player.RelaysStamps
+
 	decoded time.Time    // when the newest message was
 	raw     []byte       // its body
 	holders atomic.Int32 // the number of robots whose holdsScan is set
@@ -158,6 +160,7 @@ func newSession(owner *Robots, server Server) (*session, error) {
 		Logger: owner.log.With("player", server.Address),
 
 		StillHolding: func() bool { return s.holders.Load() > 0 },
+		DeviceClock:  s.takeDeviceClock,
 		OpenTimeout:  server.OpenTimeout,
 		AcceptWorld:  s.acceptWorld,
 		HasConsumer:  s.hasConsumer,
@@ -224,6 +227,7 @@ func (s *session) Up(devices []client.Device) {
 	s.warnOfStage()
 	listed, _ := s.client.Devices() // none, if it has gone away again
 	s.expectListedPoses(listed)
+	s.noteClocks(devices)
 	s.simulated.Store(s.simulation.Load() != nil || slices.ContainsFunc(listed, func(a player.Addr) bool { return a.Interf == player.InterfaceSimulation }))
 	for _, r := range s.robots {
 		r.pilot.ForgetGuides()

@@ -29,6 +29,7 @@ func (r *robot) begin(devices []*player.Device) {
 	} else if client := r.session.client; client != nil {
 		r.core.MeasureLink(client.SetupRoundTrip().Seconds())
 	}
+	r.askFirstClock(devices)
 	r.matching.Inputs().Server = server
 	if r.follows() {
 		r.shadow.Up(r.instant(), devices)

@@ -44,14 +44,14 @@ func (s *stage) Open(a player.Addr) error {
 func (s *stage) Run(ctx context.Context) error {
 	ticks := time.NewTicker(time.Second / 10)
 	defer ticks.Stop()
-	for n := 1; ; n++ {
+	for {
 		select {
 		case <-ctx.Done():
 			return nil
 		case <-ticks.C:
 			for i := range uint16(2) {
 				if i == 0 || !s.silent.Load() {
-					s.pub.Publish(player.Addr{Interf: player.InterfacePosition2D, Index: i}, iface.DataPosition2DState, float64(n)/10, &iface.Position2DData{})
+					s.pub.Publish(player.Addr{Interf: player.InterfacePosition2D, Index: i}, iface.DataPosition2DState, float64(time.Now().UnixMicro())/1e6, &iface.Position2DData{})
 				}
 			}
 		}

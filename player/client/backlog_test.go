@@ -64,7 +64,7 @@ func testOverflowInALateReply(t *testing.T, drops []float64) {
 		prepare := func(f *fake) {
 			f.on = func(*fake, player.Message) bool { return holdsReplies.Load() }
 		}
-		config := client.Config{Mode: player.Push, Clock: func(time.Time, float64) {}}
+		config := client.Config{Mode: player.Push, Clock: func(time.Time, player.ClockReport) {}}
 		one(t, config, []player.Addr{laser0}, prepare, func(t *testing.T, f *fake, r *running) {
 			stamp := 0.0
 			send := func(count int) {
@@ -123,7 +123,7 @@ func testLongLink(t *testing.T, hasGateway bool) {
 			return holdsReplies.Load()
 		}
 	}
-	config := client.Config{Mode: player.Push, Clock: func(time.Time, float64) {}}
+	config := client.Config{Mode: player.Push, Clock: func(time.Time, player.ClockReport) {}}
 	one(t, config, []player.Addr{laser0}, prepare, func(t *testing.T, f *fake, r *running) {
 		time.Sleep(10 * inFlight * apart) // until the setup is over
 		holdsReplies.Store(true)
@@ -161,7 +161,7 @@ func TestOverflowInBursts(t *testing.T) {
 			return holdsReplies.Load()
 		}
 	}
-	config := client.Config{Mode: player.Push, Clock: func(time.Time, float64) {}}
+	config := client.Config{Mode: player.Push, Clock: func(time.Time, player.ClockReport) {}}
 	one(t, config, []player.Addr{laser0}, prepare, func(t *testing.T, f *fake, r *running) {
 		time.Sleep(2 * firstReply)
 		stamp := 0.0

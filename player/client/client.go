@@ -26,8 +26,6 @@ type Client struct {
 	opening []*waiter      // calls of Open that wait
 	running atomic.Bool
 
-	isEchoing atomic.Bool
-
 	starting []Opening // guarded by mu
 	timedOut bool      // the last session ended because the server was silent; belongs to Run
 

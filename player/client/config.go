@@ -115,11 +115,11 @@ type Config struct {
 	// silent as a whole. Default: all are of one.
 	Group func(player.Addr) string
 
-	// Clock takes the server's clock in s, in order with the readings, and when it was asked
-	// for; see Client.AskClock. If the server stamps no replies, the clock is not positive, and
-	// runs in real time unless it may be a simulator. Default: nobody wants it.
-	// It is NaN if a gateway has reached a robot that reports no clock.
-	Clock func(asked time.Time, serverClock float64)
+	// Clock takes the server's clock, in order with the readings, and when it was asked
+	// for; see Client.AskClock. Default: nobody wants it.
+	Clock func(asked time.Time, report player.ClockReport)
+	// DeviceClock is the same for Client.AskClockOf, which requires it.
+	DeviceClock func(device player.Addr, asked time.Time, report player.ClockReport)
 
 	// Annotations asks the server for annotations, which Handler.Changed reports in
 	// order with the readings. Only our own servers send any. Default: false.

@@ -2,7 +2,6 @@ package client
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -31,20 +30,9 @@ func (c *Client) SetupRoundTrip() time.Duration {
 	return s.setupRoundTrip
 }
 
-// IsEchoing reports whether the latest answer for Config.Clock may only repeat the stamp of a
-// gateway's last message.
-func (c *Client) IsEchoing() bool { return c.isEchoing.Load() }
-
 // sendsProbes reports whether round trips must reach the robot, and the server may be a gateway.
 func (s *session) sendsProbes() bool {
 	return s.cfg.Clock != nil && strings.HasSuffix(s.version, ours)
-}
-
-// isGateway tells a broker's gateway by its blackboard.
-func (s *session) isGateway() bool {
-	hasBlackboard := slices.ContainsFunc(s.listed, func(a player.Addr) bool { return a.Interf == player.InterfaceBlackboard })
-	mayBeCutOff := len(s.listed) >= player.MaxDevices
-	return s.sendsProbes() && (hasBlackboard || mayBeCutOff)
 }
 
 // askFirstProbe delays the setup until the robot has answered. Stamps cannot show a backlog that
@@ -54,6 +42,7 @@ func (s *session) askFirstProbe(now time.Time) error {
 		if a.err != nil {
 			return fmt.Errorf("reach the robot behind the gateway: %w", a.err)
 		}
+		s.noteSeveralClocks(a)
 		return s.endFirstRoundTrip(now)
 	})
 }
@@ -98,22 +87,25 @@ func (s *session) takeClock(a answer) error {
 	if a.err != nil {
 		return nil
 	}
-	s.setEchoing(a.header.Type == player.Nack && s.isGateway())
+	s.noteSeveralClocks(a)
 	clock := a.header.Timestamp
 	if !(clock > 0) && !s.canPause() { // this server leaves the time out
 		clock = s.lastRead.Sub(s.upAt).Seconds() - unstampedOrigin
 	}
-	if s.cfg.Clock != nil {
-		s.cfg.Clock(s.clockAt, clock)
+	switch {
+	case s.cfg.Clock == nil, s.hasSeveralClocks.Load():
+	case s.sendsProbes():
+		s.cfg.Clock(s.clockAt, iface.DecodeClockReport(clock, a.body))
+	default:
+		s.cfg.Clock(s.clockAt, player.ClockReport{Clock: clock})
 	}
 	s.reviewGroups(s.lastRead, clock)
 	return nil
 }
 
-func (s *session) setEchoing(isEchoing bool) {
-	wasEchoing := s.client.isEchoing.Swap(isEchoing)
-	if isEchoing && !wasEchoing {
-		s.log.Warn("the gateway does not pass on its server's clock, so a delay before it can look like a slow simulator or a clock step; " +
-			"put limits on the gateway's broker")
+// noteSeveralClocks takes the reply to a probe that names no device.
+func (s *session) noteSeveralClocks(a answer) {
+	if s.sendsProbes() && s.cfg.DeviceClock != nil && a.header.Type == player.Nack {
+		s.hasSeveralClocks.Store(true)
 	}
 }

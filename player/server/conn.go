@@ -32,7 +32,7 @@ type conn struct {
 	command Call                     // of the reading goroutine: the one that a Relay is handed, used again
 	checked map[*iface.Message]any   // of the reading goroutine: where bodies for a Relay are decoded to be checked
 
-	cancelProbe func() // of the reading goroutine; nil before the first probe
+	probes map[*device]func() // of the reading goroutine: cancels the latest probe of each device, or of none
 
 	mu       sync.Mutex
 	wake     sync.Cond // the writer waits for something due
@@ -86,7 +86,7 @@ func (c *conn) serve() {
 	}()
 	err := c.read()
 	c.leave()
-	c.endProbe()
+	c.endProbes()
 	c.mu.Lock()
 	c.draining = true
 	switch {

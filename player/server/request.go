@@ -45,7 +45,7 @@ func (c *conn) request(h player.Header, body []byte) {
 			c.driverinfo(h, req)
 		}
 	case iface.ReqPlayerProbe:
-		c.probe(h)
+		c.probe(h, body)
 	case player.PlayerDev:
 		var req iface.DeviceReq
 		if c.decode(h, body, &req) {

@@ -37,9 +37,8 @@ type Config struct {
 	// Clock returns the time of replies in s: simulated time, the log's time, or
 	// Unix time, which is the default. It is called from many goroutines.
 	Clock func() float64
-	// Probe forwards a broker's probe to a relay's own server; see DESIGN.md. It gets the driver of each
-	// device that the broker has open, and must not block. Default: Clock answers at once.
-	Probe func(opened []Driver, answer func(clock float64, isEcho bool)) (cancel func())
+	// Probe forwards a broker's probes. Default: Clock answers at once.
+	Probe Prober
 	// SimulationID is the same for all servers of one simulation; see iface.WantSimulationID. Default: none.
 	SimulationID string
 	// Version stands behind "Player v." in the banner, at most 21 bytes.

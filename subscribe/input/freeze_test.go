@@ -5,6 +5,7 @@ import (
 	"math"
 	"testing"
 
+	"callboard/player"
 	"callboard/subscribe/input"
 )
 
@@ -107,7 +108,7 @@ func TestLateScannerStaysLateAcrossAnotherClocksFreeze(t *testing.T) {
 }
 
 func TestScannerWithALatencyRecoversAfterAFreeze(t *testing.T) {
-	for _, latency := range []float64{0, 0.3, 0.7} {
+	for _, latency := range []float64{0, 0.3, 0.4} {
 		for _, mayRunAtAnyRate := range []bool{false, true} {
 			for _, dropsBacklog := range []bool{false, true} {
 				t.Run(fmt.Sprint(latency, mayRunAtAnyRate, dropsBacklog), func(t *testing.T) {
@@ -123,17 +124,27 @@ func TestScannerWithALatencyRecoversAfterAFreeze(t *testing.T) {
 	}
 }
 
-// One whose own clock is 0.7 s behind, and which stays late by the freeze, sends the same.
-func TestForgetFreesAScannerThatSkipsAFreeze(t *testing.T) {
-	robot := lateScanner{period: 0.1, latency: 0.7, delay: 4, recoversAt: 23, dropsBacklog: true, freeze: 0.8}
-	robot.runUntil(30)
-	if robot.isCurrent() || !robot.scanner.LateSinceRestart() {
-		t.Fatalf("current %t, has a remedy %t", robot.isCurrent(), robot.scanner.LateSinceRestart())
-	}
-	robot.scanner.Forget()
-	robot.runUntil(32)
+func TestScannerThatSkipsAFreezeRecoversByItself(t *testing.T) {
+	robot := lateScanner{period: 0.1, latency: 0.3, delay: 4, recoversAt: 23, dropsBacklog: true, freeze: 0.8}
+	robot.runUntil(25)
 	if !robot.isCurrent() {
-		t.Error("it is not current after a forget")
+		t.Error("it is not current")
+	}
+}
+
+func TestOnlyADeclarationAcceptsAConstantDifference(t *testing.T) {
+	for _, ownClock := range []float64{-4000, -0.7, 0.4, 30} {
+		robot := lateScanner{period: 0.1, ownClock: ownClock}
+		robot.runUntil(2)
+		named, behind := robot.record.OffClock()
+		if robot.isCurrent() || named != &robot.scanner || math.Abs(behind+ownClock) > 0.01 {
+			t.Errorf("%g s ahead: current %t, named %t, %g s behind", ownClock, robot.isCurrent(), named != nil, behind)
+		}
+		robot.scanner.Declared.Clock = player.OwnClock
+		robot.runUntil(2.2)
+		if !robot.isCurrent() || robot.scanner.IsOffClock() {
+			t.Errorf("%g s ahead: the declaration has no effect", ownClock)
+		}
 	}
 }
 
@@ -148,8 +159,8 @@ func TestSteadilyLateScannerHasNoRemedy(t *testing.T) {
 		robot.period = 0.1
 		robot.delay = 4
 		robot.runUntil(40)
-		if robot.isCurrent() || robot.scanner.LateSinceRestart() {
-			t.Errorf("%s: current %t, has a remedy %t", name, robot.isCurrent(), robot.scanner.LateSinceRestart())
+		if robot.isCurrent() || robot.scanner.MayHaveLostTime() {
+			t.Errorf("%s: current %t, has a remedy %t", name, robot.isCurrent(), robot.scanner.MayHaveLostTime())
 		}
 	}
 }
@@ -214,6 +225,18 @@ func TestStampOfAnEarlierPauseIsCurrent(t *testing.T) {
 		}
 		if tenth > pauseTo+20 && !record.Expiry(scanner, input.Need{}).Current() {
 			t.Errorf("the scan of %g s is not current", clock)
+		}
+	}
+}
+
+func TestDeclarationForgivesNoDelayThatBeganLater(t *testing.T) {
+	for delay, want := range map[float64]bool{0: true, 4: false} {
+		robot := lateScanner{period: 0.1, ownClock: 0.03, delay: delay, step: -30}
+		robot.runUntil(25)
+		robot.scanner.Declared.Clock = player.OwnClock
+		robot.runUntil(26)
+		if got := robot.isCurrent(); got != want {
+			t.Errorf("%g s late: current is %t", delay, got)
 		}
 	}
 }

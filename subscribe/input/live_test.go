@@ -4,6 +4,7 @@ import (
 	"math"
 	"testing"
 
+	"callboard/player"
 	"callboard/subscribe/input"
 )
 
@@ -93,10 +94,10 @@ func TestFaultyScannerIsNotCurrent(t *testing.T) {
 	}
 }
 
-// A gateway answers with the stamp of its last message. While the base is silent, a scanner
+// A replay answers with the stamp of its last message. While the base is silent, a scanner
 // repeats its last scan and continues 2 s late, so the server's clock seems to be set back.
-func TestEchoedStampIsNoStep(t *testing.T) {
-	record := input.Record{Live: true, Server: input.RealServer}
+func TestRepeatedStampInAReplyIsNoStep(t *testing.T) {
+	record := input.Record{Live: true, Server: input.RealServer, HasOtherClocks: true}
 	base := &input.Input{Name: "base"}
 	scanner := &input.Input{Name: "scanner"}
 	record.Add(base)
@@ -153,6 +154,9 @@ func TestStepDuringASilence(t *testing.T) {
 		record := input.Record{Live: true, Server: input.RealServer}
 		other := &input.Input{Name: "other"}
 		silent := &input.Input{Name: "silent"}
+		if c.silent(0) != c.clock(0) {
+			silent.Declared.Clock = player.OwnClock
+		}
 		record.Add(other)
 		record.Add(silent)
 		for i := range 200 {

@@ -130,7 +130,7 @@ func (c rateCase) run(server string, seed uint64) error {
 		if age := world - scanner.delivered.taken; age > 0.9*max(1, c.speed) && r.sees() {
 			return fmt.Errorf("at %.1f s, a scan of %.1f s ago is current", now, age)
 		}
-		hasRemedy := c.needsForget && r.scanner.LateSinceRestart()
+		hasRemedy := c.needsForget && r.scanner.MayHaveLostTime()
 		if now > faultTo+3 && !r.sees() && !hasRemedy {
 			return fmt.Errorf("at %.1f s, a new scan is not current", now)
 		}
@@ -180,11 +180,12 @@ func TestDevicesWithDifferentRates(t *testing.T) {
 }
 
 func TestDriftDuringLongSilenceIsNoDelay(t *testing.T) {
-	r := newAskedRobot(false)
+	r := newAskedRobot(true)
 	for _, start := range []float64{0, 7200} {
 		for i := range 50 {
 			now := start + float64(i)/10
 			r.sendAll(now*(1-2e-4), now)
+			r.reply(now, now)
 		}
 	}
 	if !r.sees() {

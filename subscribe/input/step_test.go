@@ -53,31 +53,3 @@ func TestRepeatedStampsAreNoStep(t *testing.T) {
 		}
 	}
 }
-
-// The clock is 0.9 s ahead for one reading of each input, which the late laser delivers a second later.
-func TestLateInputStaysLateAcrossALeap(t *testing.T) {
-	record := input.Record{Live: true, Server: input.RealServer}
-	base := &input.Input{}
-	laser := &input.Input{}
-	record.Add(base)
-	record.Add(laser)
-	stampOf := func(step int) float64 {
-		if step == 100 {
-			return 1000.9 + float64(step)/10
-		}
-		return 1000 + float64(step)/10
-	}
-	for step := range 200 {
-		arrival := 2000 + float64(step)/10
-		record.Take(base, stampOf(step), arrival)
-		switch {
-		case step < 50:
-			record.Take(laser, stampOf(step), arrival)
-		case step >= 61:
-			record.Take(laser, stampOf(step-11), arrival)
-		}
-		if step > 61 && record.Expiry(laser, input.Need{}).Current() {
-			t.Fatalf("the laser is current at step %d", step)
-		}
-	}
-}

@@ -77,6 +77,8 @@ type Robot struct {
 	rebased Arrival
 
 	sampled State // spares Validities an allocation
+
+	Name string // for advice on its settings
 }
 
 // NewRobot makes a Robot that hands its readings to give, in order.

@@ -40,14 +40,9 @@ func ResendRemedy(robot string) string {
 	return fmt.Sprintf("%s If its node has restarted and sent the same message again, run %s: the timeout then counts from the reconnect.", restoreInput, forgetCommand(robot))
 }
 
-// LateRemedy is for an input that has been late since a reconnect. settingsKey is "" unless
-// declaring its own clock ends the delay.
-func LateRemedy(robot, settingsKey string) string {
-	forget := fmt.Sprintf("Only if it has no real delay, run %s.", forgetCommand(robot))
-	if settingsKey == "" {
-		return restoreInput + " " + forget
-	}
-	return fmt.Sprintf("If it has a clock of its own, add `%s.clock = \"own\"` to %s, and reload. Otherwise restore that input. %s", settingsKey, robotTable(robot), forget)
+// LateRemedy is for an input that seems late, but whose own clock may have lost time.
+func LateRemedy(robot string) string {
+	return fmt.Sprintf("%s Only if it has no real delay, run %s.", restoreInput, forgetCommand(robot))
 }
 
 // ComponentRemedy is for diagnostic errors that have not been reported again since a reconnect.

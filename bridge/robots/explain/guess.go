@@ -4,16 +4,13 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
-	"strconv"
 
 	"callboard/bridge/robots/why"
 	"callboard/subscribe"
+	"callboard/subscribe/input/remedy"
 )
 
-var (
-	guessedSetting = regexp.MustCompile(`^((device|topic)\.(.+))\.(?:events|period) = \S+$`)
-	bareKey        = regexp.MustCompile(`^[\w-]+$`)
-)
+var guessedSetting = regexp.MustCompile(`^((device|topic)\.(.+))\.(?:events|period) = \S+$`)
 
 // Guesses words the guesses that concern a question: all for a motion, or else those of its rule.
 // undeclared names the published robots that are not declared as such.
@@ -24,7 +21,7 @@ func Guesses(q why.Question, guesses []subscribe.Guess, undeclared ...string) (a
 			continue
 		}
 		key := parts[1]
-		worded := why.Guess{Rule: g.Rule, Table: robotTable(g.Robot), Events: key + ".events = true", Stream: g.Setting}
+		worded := why.Guess{Rule: g.Rule, Table: remedy.RobotTable(g.Robot), Events: key + ".events = true", Stream: g.Setting}
 		guessed := "is a stream"
 		if g.Setting == worded.Events {
 			guessed = "reports only changes"
@@ -37,11 +34,4 @@ func Guesses(q why.Question, guesses []subscribe.Guess, undeclared ...string) (a
 		all = append(all, worded)
 	}
 	return all
-}
-
-func robotTable(name string) string {
-	if !bareKey.MatchString(name) {
-		name = strconv.Quote(name)
-	}
-	return "[robot." + name + "]"
 }

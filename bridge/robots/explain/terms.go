@@ -34,6 +34,9 @@ func Condition(robot string, x subscribe.Explanation) why.Answer {
 			a.Reasons = append(a.Reasons, why.Reason{Code: why.Blind, Message: term.Lack})
 		}
 	}
+	for _, lack := range x.OffClock {
+		a.Reasons = append(a.Reasons, why.Reason{Code: why.Blind, Message: lack.String()})
+	}
 	if len(a.Reasons) > 0 {
 		a.Summary += ": " + a.Reasons[0].Message
 	}

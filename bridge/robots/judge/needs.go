@@ -201,9 +201,9 @@ func (m *Monitor) markOutdated(s *supply, in *neededInput, fault input.Fault) {
 	case !isFirst || fault != input.Stale || s.outdated.Why != "":
 	case in.need.Prompt && m.session.Inputs().HasSlowLink():
 		s.outdated.Why = "its server has been slow to answer since it connected; if that is normal, raise the rule's timeout, and its distance to match"
-	case in.LateSinceRestart() && m.session.Inputs().Echoing:
-		s.outdated.Why = remedy.Echoed
-	case in.LateSinceRestart():
+	case in.IsOffClock():
+		s.outdated.Why = remedy.OffClock(m.name, in.SettingsKey())
+	case in.MayHaveLostTime():
 		s.outdated.Why = remedy.Late
 	}
 }

@@ -28,6 +28,10 @@ type RoundTrip struct {
 	Quickest time.Duration // of the connection's pings
 	// Simulated says that the robot's stamps are simulated, so they may run slowly or stand still.
 	Simulated bool
+	// RelaysClock says that the robot's Player server has that simulation's clock. Otherwise it only follows the stamps.
+	RelaysClock bool
+	// BridgeClock is a Unix time in s that the bridge's clock showed during Duration. It is NaN before a sensor's first message.
+	BridgeClock float64
 }
 
 // Report describes what a bridge offers for one robot.

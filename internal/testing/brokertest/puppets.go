@@ -28,11 +28,12 @@ type Puppets struct {
 	Time   atomic.Pointer[float64] // s; if set, the server's clock, so that a stalled test is a paused simulation
 }
 
+// Clock is negative unless Time is set, so that the broker does not date the test's stamps by it.
 func (p *Puppets) Clock() float64 {
 	if t := p.Time.Load(); t != nil {
 		return *t
 	}
-	return float64(time.Now().UnixMicro()) / 1e6
+	return float64(time.Now().UnixMicro())/1e6 - 1<<32
 }
 
 func NewPuppets(t *testing.T, names ...string) *Puppets {

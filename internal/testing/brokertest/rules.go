@@ -54,7 +54,6 @@ func Halting(name, when string) config.Rule {
 type ScanningBase struct {
 	testing.TB
 	Pub     server.Publisher
-	began   time.Time
 	Speeds  chan ReceivedSpeed
 	Address string
 }
@@ -94,7 +93,7 @@ func (r *ScanningBase) keep(run func(context.Context) error) {
 }
 
 func NewScanningBase(t testing.TB) *ScanningBase {
-	r := &ScanningBase{TB: t, began: time.Now(), Speeds: make(chan ReceivedSpeed, 100)}
+	r := &ScanningBase{TB: t, Speeds: make(chan ReceivedSpeed, 100)}
 	l, err := rig.Of(t).Listen("127.0.0.1:0")
 	r.Must(err)
 	s, err := server.New(server.Config{Listener: l, Drivers: []server.Driver{r}})
@@ -108,7 +107,7 @@ func NewScanningBase(t testing.TB) *ScanningBase {
 func (r *ScanningBase) Sees(distance float32) time.Time {
 	scan := &iface.LaserData{MinAngle: -1.5, MaxAngle: 1.5, Resolution: 3.0 / 180, MaxRange: 8, Ranges: slices.Repeat([]float32{distance}, 181)}
 	now := time.Now()
-	r.Pub.Publish(player.Addr{Interf: player.InterfaceLaser}, iface.DataLaserScan, now.Sub(r.began).Seconds(), scan)
+	r.Pub.Publish(player.Addr{Interf: player.InterfaceLaser}, iface.DataLaserScan, float64(now.UnixMicro())/1e6, scan)
 	return now
 }
 

@@ -26,6 +26,7 @@ type Inputs struct {
 	Events   eventtime.Inputs
 	Stamps   stamps.Log
 	outages  lasting[string, input.Fault] // by input
+	offClock int                          // how many faulty inputs are; see input.Input.IsOffClock
 	fields   map[string]bool              // of custom readings
 	jumps    jumpDetector
 	standing standingDetector
@@ -82,14 +83,20 @@ func (h *Inputs) BeginConnection() {
 
 // Review finds the faults that have lasted until an arrival time in s.
 func (h *Inputs) Review(now float64) {
+	offClock := 0
 	for in := range h.Robot.InputKinds {
-		if fault, isFaulty := h.PresentFault(in, FirstTimeout); isFaulty {
+		fault, isFaulty := h.PresentFault(in, FirstTimeout)
+		if isFaulty {
 			NoteFault(&h.outages, in.Name, fault)
 		}
+		if isFaulty && in.IsOffClock() {
+			offClock++
+		}
 	}
-	if settleFaults(&h.outages, now) {
+	if settleFaults(&h.outages, now) || offClock > h.offClock {
 		h.Changes++
 	}
+	h.offClock = offClock
 	if h.IsSupplied && h.ReviewValidity(now) {
 		h.Changes++
 	}

@@ -39,8 +39,9 @@ type port struct {
 
 	geometries concurrent.Pointer[map[player.Addr]*player.Geometry]
 	offset     atomic.Uint64 // bits of the s from the link's start to the time of the readings
-	// hasOtherClock says that the stamps are unrelated to the bridge's clock, as in a simulation that it does not relay.
-	hasOtherClock atomic.Bool
+	// hasBridgeClock says that a sensor's stamp has been near the bridge's clock.
+	hasBridgeClock atomic.Bool
+	hasPublished   atomic.Bool // a sensor's reading
 }
 
 func local(a player.Addr) player.Addr { return player.Addr{Interf: a.Interf, Index: a.Index} }
@@ -118,12 +119,18 @@ func (p *port) provide(sensors []*player.Device, topics map[uint16]*player.Devic
 
 func (p *port) publish(r *toplayer.Reading) {
 	if r.Device.Interf != player.InterfaceTopic {
-		p.hasOtherClock.Store(math.Abs(r.Time-float64(r.Received)/1e9) > otherClock)
+		if math.Abs(r.Time-float64(r.Received)/1e9) <= otherClock {
+			p.hasBridgeClock.Store(true)
+		}
+		p.hasPublished.Store(true)
 		server.Annotate(p.pub, r.Device.Addr, r.Device.Annotation)
 		p.offset.Store(math.Float64bits(r.Time - time.Since(p.link.conn.opened).Seconds()))
 	}
 	p.pub.Publish(r.Device.Addr, r.Subtype, r.Time, r.Payload)
 }
+
+// hasOtherClock reports whether all stamps have been unrelated to the bridge's clock, as in a simulation that it does not relay.
+func (p *port) hasOtherClock() bool { return p.hasPublished.Load() && !p.hasBridgeClock.Load() }
 
 // clock returns the robot's time in s. It stops while a simulation pauses, but not while the
 // link stalls, so that a client sees a stall as silence.

@@ -1,6 +1,7 @@
 package roslive
 
 import (
+	"math"
 	"sync"
 	"time"
 
@@ -104,11 +105,15 @@ func (m *meter) backlogSpan() time.Duration {
 func (m *meter) takePong(now time.Time, took, quickest time.Duration) {
 	const silence = time.Second // after which the queue may have emptied
 	m.mu.Lock()
+	var queued time.Duration
 	if m.isRecent || now.Sub(m.arrived) < silence {
-		took = max(took, quickest+m.queued)
+		queued = m.queued
 	}
 	m.isRecent = false
-	trip := rosrobot.RoundTrip{Ended: now, Duration: took, Quickest: quickest}
+	trip := rosrobot.RoundTrip{Ended: now, Duration: max(took, quickest+queued), Quickest: quickest, BridgeClock: math.NaN()}
+	if !m.arrived.IsZero() {
+		trip.BridgeClock = float64(m.estimateClock(now)-int64(queued)) / 1e9
+	}
 	m.latest = trip
 	waiting := m.waiting
 	m.waiting = nil
@@ -152,8 +157,8 @@ func (s *Source) Ping(robot string, done func(rosrobot.RoundTrip)) {
 	}
 	conn := p.link.conn
 	isFirst := conn.meter.await(robot, func(trip rosrobot.RoundTrip) {
-		_, relaysClock := conn.Time()
-		trip.Simulated = relaysClock || p.hasOtherClock.Load()
+		_, trip.RelaysClock = conn.Time()
+		trip.Simulated = trip.RelaysClock || p.hasOtherClock()
 		done(trip)
 	})
 	if isFirst {

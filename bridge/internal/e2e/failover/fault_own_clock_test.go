@@ -52,12 +52,17 @@ func (r *uptimeRover) rest(nextUptime time.Duration) {
 	r.server.Start()
 }
 
-func (s *faultSite) startUptimeRover(settings string) *uptimeRover {
+func (s *faultSite) serveUptimeRover() *uptimeRover {
 	r := new(uptimeRover)
 	r.Lasers = 1
 	r.Bumpers = 1
 	r.setUptime(500 * time.Second)
 	r.server = s.Player(r)
+	return r
+}
+
+func (s *faultSite) startUptimeRover(settings string) *uptimeRover {
+	r := s.serveUptimeRover()
 	s.start(r.server.Table("r0") + limitWhen(nearWall) + settings)
 	return r
 }
@@ -89,8 +94,6 @@ func TestOwnClockHidesNoFault(t *testing.T) {
 			s.wantDriving(&r.Robot)
 			begin(&r.faultRover)
 			s.wantStanding(&r.Robot, "laser:0 is stale")
-			s.interrupt(nothing)
-			s.wantStanding(&r.Robot, "laser:0 is stale")
 			r.DelayLastLaser(0)
 			r.isFrozen.Store(false)
 			s.wantDriving(&r.Robot)
@@ -118,16 +121,22 @@ func TestLateOwnClockStaysLateOvernight(t *testing.T) {
 
 func TestWhyNamesOwnClock(t *testing.T) {
 	eachInterruption(t, "undeclared", "restart reload", func(s *faultSite) {
-		r := s.startUptimeRover("[robot.r0]\n")
-		s.Active.Stop()
-		r.rest(5 * time.Second)
-		s.Active.Start()
-		s.wantStanding(&r.Robot, "laser:0 is stale")
-		s.Active.Stop()
-		s.Active.Start()
+		r := s.serveUptimeRover()
+		s.Use(s.Broker("a", r.server.Table("r0")+limitWhen(nearWall)+"[robot.r0]\n"))
 		s.wantStanding(&r.Robot, "laser:0 is stale")
 		const line = `device."laser:0".clock = "own"`
-		s.wantAdvice("`"+line+"` to [robot.r0]", forgetR0)
+		advice := "`" + line + "` to [robot.r0]"
+		s.wantAdviceWithoutForget(advice)
+		if text := s.advice(nearWall); !strings.Contains(text, advice) {
+			s.Fatalf("why says %q of the condition", text)
+		}
+		var listed []struct {
+			ClockWarning string `json:"clock_warning"`
+		}
+		s.Must(s.GetJSON(s.Active.URL+"/api/robots", &listed))
+		if !strings.Contains(listed[0].ClockWarning, advice) {
+			s.Fatalf("the status warns of %q", listed[0].ClockWarning)
+		}
 		s.Edit(s.Active.File, "[robot.r0]\n", "[robot.r0]\n"+line+"\n")
 		if s.interruption == "reload" {
 			s.Active.Reload()
@@ -138,20 +147,11 @@ func TestWhyNamesOwnClock(t *testing.T) {
 	})
 }
 
-func TestWhyDoesNotCallADelayAnOwnClock(t *testing.T) {
-	eachInterruption(t, "late in the outage", "crash", func(s *faultSite) {
-		r := s.startRover("")
-		s.interrupt(r.becomeLate)
-		s.wantStanding(&r.Robot, "laser:0 is stale")
-		if advice := s.wantAdvice(forgetR0); strings.Contains(advice, `"own"`) {
-			s.Fatalf("why says %q", advice)
-		}
-	})
-}
-
 func TestVeryLateScannerStaysLateWithoutAWitness(t *testing.T) {
 	eachInterruption(t, "90 s", "restart crash", func(s *faultSite) {
-		r := s.startUptimeRover("")
+		r := s.serveUptimeRover()
+		r.zeroedAt.Store(0)
+		s.start(r.server.Table("r0") + limitWhen(nearWall))
 		s.interrupt(func() { r.zeroedAt.Add(int64(90 * time.Second)) })
 		s.wantStanding(&r.Robot, "laser:0 is stale")
 		s.interrupt(func() { r.isAlone.Store(true) })

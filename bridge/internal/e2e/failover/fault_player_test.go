@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	callboard "callboard/clients/go"
 	"callboard/internal/testing/rig"
 	"callboard/player"
 	"callboard/player/server"
@@ -65,7 +66,7 @@ func TestLateScannerStaysLate(t *testing.T) {
 			r.becomeLate()
 			for range 2 {
 				s.interrupt(nothing)
-				s.wantStanding(&r.Robot, "send ROBOT forget")
+				s.wantStanding(&r.Robot, "laser:0 is stale")
 			}
 			r.DelayLastLaser(0)
 			s.wantDriving(&r.Robot)
@@ -73,16 +74,18 @@ func TestLateScannerStaysLate(t *testing.T) {
 	}
 }
 
-func TestAcceptedDelayStaysAccepted(t *testing.T) {
+func TestForgetAcceptsNoDelayThatRepliesShow(t *testing.T) {
 	eachInterruption(t, "late in the outage", "crash takeover", func(s *faultSite) {
 		r := s.startRover("")
 		s.interrupt(r.becomeLate)
-		s.wantStanding(&r.Robot, "send ROBOT forget")
-		s.forget()
-		for range 2 {
-			s.interrupt(nothing)
-			s.wantDriving(&r.Robot)
+		s.wantStanding(&r.Robot, "laser:0 is stale")
+		s.wantAdviceWithoutForget("if it has its own clock and is not late")
+		client := s.Client(s.Active)
+		defer client.Close()
+		if _, err := client.Command(s.Context(), callboard.Command{Robot: "r0", Name: "forget"}); err == nil {
+			s.Fatal("forget found something to drop")
 		}
+		s.wantStanding(&r.Robot, "laser:0 is stale")
 	})
 }
 
@@ -114,15 +117,6 @@ func TestClockStepInOutage(t *testing.T) {
 			s.wantDriving(&r.Robot)
 		})
 	}
-}
-
-func TestRestartedSimulatorStartsAfresh(t *testing.T) {
-	eachInterruption(t, "late", "crash", func(s *faultSite) {
-		r := s.startRover("stage")
-		r.becomeLate()
-		s.interrupt(func() { r.step.Add(-1000) })
-		s.wantDriving(&r.Robot)
-	})
 }
 
 func TestDelaysCauseNoWrites(t *testing.T) {

@@ -41,11 +41,11 @@ func TestPoolMoveKeepsFaults(t *testing.T) {
 			s.Must(err)
 			tables := "[pool]\nname = \"" + name + "\"\n" + nats.TOML() + limitWhen(nearWall)
 			s.Active = s.Broker("a", tables)
-			s.Until("the claim has the lags of all devices", func() bool {
+			s.Until("the claim has all sensors", func() bool {
 				keys, _ := claims.Keys(t.Context()) // an error leaves none
 				return slices.ContainsFunc(keys, func(key string) bool {
 					entry, err := claims.Get(t.Context(), key)
-					return err == nil && strings.Count(string(entry.Value()), `"lag`) == 3
+					return err == nil && strings.Contains(string(entry.Value()), "laser:1")
 				})
 			})
 			s.Active.Stop()

@@ -86,13 +86,28 @@ func (s *faultSite) wantFaultUntilForget(state string) {
 }
 
 func TestROSScansStayLate(t *testing.T) {
-	for ahead, interruptions := range map[time.Duration]string{0: allKinds, -time.Hour: "crash"} {
-		eachInterruption(t, ahead.String(), interruptions, func(s *faultSite) {
-			s.startROS(nearWall, ahead).isLate.Store(true)
-			time.Sleep(2 * scanDelay)
-			s.wantFaultUntilForget("send ROBOT forget")
-		})
-	}
+	eachInterruption(t, "late", allKinds, func(s *faultSite) {
+		r := s.startROS(nearWall, 0)
+		r.isLate.Store(true)
+		time.Sleep(2 * scanDelay)
+		for range 2 {
+			s.interrupt(nothing)
+			s.wantNeverClear("laser:0 is stale")
+		}
+		r.isLate.Store(false)
+		s.awaitRule("clear")
+	})
+}
+
+// Stamps that are far from the bridge's clock may be a simulation's, so only a growing delay shows.
+func TestROSScansOfAnotherClockBecomeLate(t *testing.T) {
+	simulateSite(t, "an hour behind", func(s *faultSite) {
+		s.startROS(nearWall, -time.Hour).isLate.Store(true)
+		time.Sleep(2 * scanDelay)
+		s.wantNeverClear("send ROBOT forget")
+		s.forget()
+		s.awaitRule("clear")
+	})
 }
 
 func TestROSErrorOutlastsItsNode(t *testing.T) {

@@ -116,7 +116,7 @@ func TestBlindCountdownLatchesAtTakeover(t *testing.T) {
 		s.awaitRule("stale")
 		s.failOver(func(*callboard.Client) {})
 		robot.CoverLastLaser(false)
-		s.forget()
+		robot.DelayLastLaser(0)
 		s.wantStanding(robot, "clear") // only the latch holds it
 	})
 }
@@ -135,7 +135,11 @@ func TestLimitThatIgnoresBlindnessOutlastsTakeover(t *testing.T) {
 			s.wantStanding(robot, cause)
 			s.wantNoMove(robot)
 			s.wantStanding(robot, cause)
-			s.forget()
+			if cause == "stale" {
+				robot.DelayLastLaser(0)
+			} else {
+				s.forget()
+			}
 			s.wantDriving(robot)
 		})
 	}

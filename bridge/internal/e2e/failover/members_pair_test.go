@@ -63,6 +63,7 @@ func TestMembersForgetOutlastsTakeover(t *testing.T) {
 		t.Run(fault, func(t *testing.T) {
 			rig.Simulate(t, func(t *testing.T) {
 				r0 := newRover(t, "r0", 0)
+				r0.relayStamps()
 				w := brokertest.NewTwinsWith(t, true, r0.Address, "[[rule]]\nname = \"guard\"\nwhen = \"laser.min < 0.5\"\nlimit = { speed = 0 }\n", "")
 				ctx, cancel := context.WithTimeout(t.Context(), 4*brokertest.Patience)
 				defer cancel()

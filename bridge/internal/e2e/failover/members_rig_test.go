@@ -39,6 +39,13 @@ func (r *rover) awaitReaders(clients int) {
 	brokertest.Until(r.t, "they have been sent readings", func() bool { return r.Server.Stats().Published > before+readings })
 }
 
+// relayStamps makes it a robot whose stamps no reply dates.
+func (r *rover) relayStamps() {
+	r.Stop()
+	r.Driver = "passthrough"
+	r.Start()
+}
+
 func (r *rover) restartWith(lasers int) {
 	r.Stop()
 	r.Lasers = lasers

@@ -269,6 +269,7 @@ func TestMembersForgetLateSensor(t *testing.T) {
 	t.Parallel()
 	rig.Simulate(t, func(t *testing.T) {
 		r0 := newRover(t, "r0", 0)
+		r0.relayStamps()
 		a := newSite(t, "a", r0, "laser.min < 0.5")
 		startRow(a)
 		a.awaitDriving(r0)

@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"strings"
 	"sync/atomic"
-	"syscall"
 	"testing"
 	"time"
 
@@ -24,7 +23,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 )
 
-// storedDoubtRules make the broker remember poses, delays and latched messages. The rule "placed" is
+// storedDoubtRules make the broker remember poses and latched messages. The rule "placed" is
 // active at x = 12, where each Player robot is parked.
 const storedDoubtRules = `
 [robot.lapsed]
@@ -52,7 +51,6 @@ const storedOrigin = "[robot.zeroed]\norigin = [10, 20, 0]\n"
 // storedDoubts are the strings that every fixture must have in the parts of its records, by "ROBOT PART".
 var storedDoubts = map[string][]string{
 	"zeroed pose":      {`"doubt":"zeroed"`, `"cut_off":true`, `"has_start":true`, `"start":[10,20,0]`},
-	"zeroed delays":    {`"may_have_own_clock":true`},
 	"localized pose":   {`"fix":{"set":true,"correction":[10,0,0]`, `"anchor":[2,0,0]`},
 	"lapsed pose":      {`"lapsed":true`},
 	"unlocalized pose": {`"doubt":"unlocalized"`, `"least_change":`},
@@ -80,7 +78,7 @@ func TestReleasedDoubts(t *testing.T) {
 		free := rig.Of(t).FreeAddress
 		absent := doubtAddresses{Zeroed: free(), Localized: free(), Lapsed: free(), Unlocalized: free(), Cart: "ws://" + free()}
 		d.loadDoubts(absent)
-		want := partsOf(d.storedValues("A"))
+		want := withoutDelays(partsOf(d.storedValues("A")))
 		if missing := missingDoubts(want); len(missing) > 0 {
 			t.Fatalf("the release's records lack %v", missing)
 		}
@@ -135,35 +133,19 @@ func TestWriteReleasedDoubts(t *testing.T) {
 	writeArchives(t, "doubts", []string{"killed", "pair", "stream"}, func(d *deployment) {
 		var addresses doubtAddresses
 		var zeroed, lapsed, unlocalized *changingRobot
-		addresses.Zeroed, zeroed = d.startChanging(robotState{odometry: 2, laserLag: time.Hour})
+		addresses.Zeroed, zeroed = d.startChanging(robotState{odometry: 2})
 		addresses.Localized, _ = d.startChanging(robotState{odometry: 2, estimate: 12})
 		addresses.Lapsed, lapsed = d.startChanging(robotState{odometry: 2, estimate: 12})
 		addresses.Unlocalized, unlocalized = d.startChanging(robotState{odometry: 2, estimate: 12})
 		addresses.Cart = d.startLatchingROS()
-		start := func() (stop func(os.Signal)) {
-			stop = d.startRelease(addresses.tables() + storedOrigin)
-			if d.kind == "pair" {
-				d.awaitSync(d.address)
-			}
-			for _, robot := range []string{"zeroed", "localized", "lapsed", "unlocalized"} {
-				d.awaitRule(robot, "placed", "active")
-			}
-			return stop
+		stop := d.startRelease(addresses.tables() + storedOrigin)
+		if d.kind == "pair" {
+			d.awaitSync(d.address)
 		}
-		awaitDelay := func(text string) {
-			d.awaitValues("A", func(stored api.Spaces) []string {
-				return missingKinds([]string{partsOf(stored)["zeroed delays"]}, []string{text})
-			})
+		for _, robot := range []string{"zeroed", "localized", "lapsed", "unlocalized"} {
+			d.awaitRule(robot, "placed", "active")
 		}
-
-		stop := start()
-		awaitDelay("laser")
-		stop(syscall.SIGTERM)
-		zeroed.state.Store(&robotState{odometry: 2, laserLag: 2 * time.Hour})
-
-		stop = start()
-		awaitDelay("may_have_own_clock")
-		zeroed.state.Store(&robotState{laserLag: 2 * time.Hour})
+		zeroed.state.Store(&robotState{})
 		lapsed.state.Store(&robotState{odometry: 2})
 		unlocalized.state.Store(&robotState{estimate: 10})
 		d.awaitRule("zeroed", "placed", "blind")

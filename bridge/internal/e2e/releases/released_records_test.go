@@ -5,6 +5,7 @@ package releases
 import (
 	"context"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -56,7 +57,13 @@ limit = { speed = 0 }
 `
 
 // storedParts are the parts of a robot's record that every fixture must have.
-var storedParts = []string{"arguments", "arms", "delays", "errors", "places", "pose", "published", "rules", "spells", "streams"}
+var storedParts = []string{"arguments", "arms", "errors", "places", "pose", "published", "rules", "spells", "streams"}
+
+// withoutDelays drops the usual lags that releases up to 0.9 stored. The server's clock has replaced them.
+func withoutDelays(parts map[string]string) map[string]string {
+	maps.DeleteFunc(parts, func(name, _ string) bool { return strings.HasSuffix(name, " delays") })
+	return parts
+}
 
 // recordAddresses are those of the robots' servers.
 type recordAddresses struct {
@@ -75,7 +82,7 @@ func TestReleasedRecords(t *testing.T) {
 	eachArchive(t, "records", 3, func(t *testing.T, d *deployment) {
 		absent := recordAddresses{R0: rig.Of(t).FreeAddress(), R1: rig.Of(t).FreeAddress(), Cart: "ws://" + rig.Of(t).FreeAddress()}
 		d.loadRecords(absent)
-		want := partsOf(d.storedValues("A"))
+		want := withoutDelays(partsOf(d.storedValues("A")))
 		if missing := missingParts(want); len(missing) > 0 {
 			t.Fatalf("the release's records lack %v", missing)
 		}

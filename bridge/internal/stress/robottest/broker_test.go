@@ -30,6 +30,7 @@ type broker struct {
 	standby      bool
 	link         *link // nil while it is disconnected
 	asking       bool
+	replies      []float64 // when the server sent those that have arrived
 	ruleMatcher  *subscribe.Matcher
 	book         *core.Rulebook
 	rules        []config.Rule
@@ -55,27 +56,8 @@ type robot struct {
 	crashState    judge.State
 	poses         int // with different stamps, on this connection
 	poseStamp     float64
-	firstScanAt   float64 // when it read one of this world
-	startDelay    float64 // see world.delayAtStart
 	notified      bool    // the subscriber's state
-
-	frontScans, rearScans scanLog
-}
-
-// scanLog has the times at which a scanner took the scans that a broker has read, in the robots' time.
-type scanLog struct {
-	latest   float64
-	silences []silence
-}
-
-// silence lies between two scans, if those in between are missing.
-type silence struct{ from, to float64 }
-
-func (l *scanLog) add(takenAt float64) {
-	if l.latest > 0 && takenAt-l.latest > 1.5*period {
-		l.silences = append(l.silences, silence{l.latest, takenAt})
-	}
-	l.latest = takenAt
+	scannedAt     float64 // when the front scanner took the latest scan that has arrived, in the robots' time
 }
 
 func must[T any](value T, err error) T {
@@ -220,7 +202,11 @@ func (b *broker) connect() {
 		}
 		r.machine.Connected([]player.Addr{r.base})
 		b.link.put(message{robot: i, reading: w.server.buttonReading(w.server.bodies[i])}, w.now) // the topic is latched
+		for _, record := range r.records() {
+			record.HasOtherClocks = w.clocks.isRelayed
+		}
 	}
+	b.askClock()
 }
 
 func (b *broker) robotOf(d *player.Device) *robot {
@@ -263,10 +249,23 @@ func (b *broker) advance(tick int) {
 		}
 		wantsClock := r.core.WantsRoundTrip() || r.ownView && r.clients.Inputs().WantsRoundTrip()
 		if wantsClock && b.link != nil && !b.asking {
-			b.asking = true
-			b.link.put(message{askedAt: now, clock: w.server.replyStamp()}, w.now)
+			b.askClock()
 		}
 	}
+}
+
+func (b *broker) askClock() {
+	w := b.world
+	b.asking = true
+	b.link.put(message{askedAt: epoch + w.now, clock: w.server.replyStamp()}, w.now)
+}
+
+func (r *robot) records() []*input.Record {
+	all := []*input.Record{r.clients.Inputs()}
+	if rules := r.core.OwnView(); rules != nil {
+		all = append(all, rules.Inputs())
+	}
+	return all
 }
 
 func (b *broker) read() {
@@ -288,11 +287,8 @@ func (b *broker) read() {
 
 func (b *broker) takeClock(m message) {
 	b.asking = false
+	b.replies = append(b.replies, m.askedAt-epoch)
 	for _, r := range b.robots {
-		r.clients.Inputs().Echoing = b.world.clocks.hasGateway
-		if rules := r.core.OwnView(); rules != nil {
-			rules.Inputs().Echoing = b.world.clocks.hasGateway
-		}
 		r.core.RoundTrip(m.askedAt, m.clock)
 		if r.ownView {
 			r.clients.Inputs().Advance(epoch + b.world.now)
@@ -315,14 +311,7 @@ func (b *broker) takeReading(m message) {
 	}
 	switch body := b.world.server.bodies[m.robot]; device {
 	case body.front:
-		r.frontScans.add(m.scannedAt)
-		if r.firstScanAt == 0 {
-			r.firstScanAt = b.world.now
-			r.startDelay = b.world.delayAtStart(m)
-		}
-		r.startDelay = min(r.startDelay, m.sentAt-m.scannedAt) // a recovery shows the usual lag
-	case body.rear:
-		r.rearScans.add(m.sentAt)
+		r.scannedAt = m.scannedAt
 	case body.base:
 		if m.reading.Time != r.poseStamp {
 			r.poses++

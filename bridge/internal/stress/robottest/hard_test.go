@@ -86,16 +86,16 @@ var hardSchedules = map[string]schedule{
 	"a pause ends on a link that began very slow":    {simulated: true, faults: []fault{during(disconnect, 11.5, 11.55), throttled(10, 21, 0.7), during(pause, 8, 16)}},
 	"a fast simulator's backlog":                     {simulated: true, pace: 2, faults: []fault{throttled(13.26, 21.13, 0.8)}},
 	"a fast simulator's late scanner":                {simulated: true, pace: 2, scanners: 2, faults: []fault{lag(6.68, 4), during(disconnect, 10.72, 11.02)}},
-	"a robot falls behind before a gateway":          {clocks: echoing, faults: []fault{lag(5, 4), {kind: lagOdometry, from: 5, to: 19, size: 4}}},
-	"a clock freezes behind a gateway":               {clocks: echoing, scanners: 2, faults: []fault{lag(8.12, 4), during(freezeClock, 14, 21.51), at(stepClock, 12, -0.9998), during(slowClients, 13.08, 15.22)}},
-	"a late scanner passes silent odometry":          {clocks: echoing, simulated: true, faults: []fault{lag(5, 4), during(dropOdometry, 9, 18)}},
-	"a gateway echoes a frozen scan":                 {clocks: echoing, simulated: true, faults: []fault{during(freezeScans, 15.13, 22), during(dropOdometry, 15.12, 20.55)}},
-	"a lone scan thaws behind a gateway":             {clocks: echoing, faults: []fault{during(freezeScans, 11.11, 13.37), during(dropOdometry, 9.47, 13.53), throttled(8.69, 12.93, 0.3)}},
-	"a gateway echoes a world's last pose":           {clocks: echoing, simulated: true, faults: []fault{during(newWorld, 7.64, 7.69), during(dropScans, 7.6, 14.61), during(dropOdometry, 9.28, 16.55)}},
-	"a scanner freezes after another clock's step":   {maySilenceHideStep: true, clocks: clocks{scanner: deviceClock{isOwn: true, ahead: -0.7}}, faults: []fault{at(stepClock, 7.71, 3), during(freezeScans, 8.41, 13.5), throttled(11.2, 13.84, 0.8)}},
-	"a frozen scan hides a step back":                {maySilenceHideStep: true, clocks: clocks{base: deviceClock{isOwn: true, ahead: -2}}, faults: []fault{during(freezeScans, 12.35, 19.41), at(stepClock, 13.38, -0.8998)}},
+	"a robot falls behind as a whole":                {faults: []fault{lag(5, 4), {kind: lagOdometry, from: 5, to: 19, size: 4}}},
+	"a clock freezes after a step":                   {scanners: 2, faults: []fault{lag(8.12, 4), during(freezeClock, 14, 21.51), at(stepClock, 12, -0.9998), during(slowClients, 13.08, 15.22)}},
+	"a late scanner passes silent odometry":          {simulated: true, faults: []fault{lag(5, 4), during(dropOdometry, 9, 18)}},
+	"a frozen scan is all that arrives":              {simulated: true, faults: []fault{during(freezeScans, 15.13, 22), during(dropOdometry, 15.12, 20.55)}},
+	"a lone scan thaws in a backlog":                 {faults: []fault{during(freezeScans, 11.11, 13.37), during(dropOdometry, 9.47, 13.53), throttled(8.69, 12.93, 0.3)}},
+	"a new world falls silent":                       {simulated: true, faults: []fault{during(newWorld, 7.64, 7.69), during(dropScans, 7.6, 14.61), during(dropOdometry, 9.28, 16.55)}},
+	"a scanner freezes after another clock's step":   {clocks: clocks{scanner: deviceClock{isOwn: true, ahead: -0.7}}, faults: []fault{at(stepClock, 7.71, 3), during(freezeScans, 8.41, 13.5), throttled(11.2, 13.84, 0.8)}},
+	"a frozen scan hides a step back":                {clocks: clocks{base: deviceClock{isOwn: true, ahead: -2}}, faults: []fault{during(freezeScans, 12.35, 19.41), at(stepClock, 13.38, -0.8998)}},
 	"a stall precedes a pause's last step":           {simulated: true, faults: []fault{during(pause, 12.14, 14.935), during(stall, 14.98, 16.78)}},
-	"an outage hides a step back behind a gateway":   {maySilenceHideStep: true, clocks: echoing, faults: []fault{during(disconnect, 11.46, 12.96), at(stepClock, 11.69, -0.9999)}},
+	"an outage hides a step back":                    {faults: []fault{during(disconnect, 11.46, 12.96), at(stepClock, 11.69, -0.9999)}},
 	"a scanner outlasts another clock's step":        {clocks: clocks{scanner: deviceClock{isOwn: true, ahead: 0.03}}, faults: []fault{at(stepClock, 7.71, 3), during(freezeScans, 8.41, 13.5), throttled(11.2, 13.84, 0.8)}},
 	"a delay grows past another clock's step":        {clocks: clocks{scanner: deviceClock{isOwn: true, ahead: 4000}}, scanners: 2, faults: []fault{lag(14.48, 4), at(stepClock, 15.4, -1.4999)}},
 	"a stall follows a step forward":                 {faults: []fault{lag(3, 2.4), at(stepClock, 12.28, 30), during(stall, 12.33, 17.12)}},
@@ -116,9 +116,9 @@ var hardSchedules = map[string]schedule{
 	"a reply has the stamp of a press":               {clocks: ownScanner(2), faults: []fault{{kind: lagOdometry, from: 5.62, to: 19.62, size: 4}, during(press, 12.4, 15.35), lag(7.39, 4)}},
 	"another clock steps forward and back":           {clocks: ownScanner(30), faults: []fault{lag(3, 1.5), at(stepClock, 8, 1.5), at(stepClock, 11, -1.5)}},
 	"an outage follows another clock's step":         {clocks: ownScanner(30), scanners: 2, faults: []fault{at(stepClock, 10.14, 3), during(stall, 10.76, 15.69), during(dropScans, 11.52, 18.45)}},
-	"sensors stop a step apart behind a gateway":     {clocks: echoing, simulated: true, pace: 0.4, faults: []fault{during(stall, 14.28, 17.01), during(dropScans, 16.355, 18.23), during(dropOdometry, 16.61, 19.2)}},
+	"sensors stop a step apart":                      {simulated: true, pace: 0.4, faults: []fault{during(stall, 14.28, 17.01), during(dropScans, 16.355, 18.23), during(dropOdometry, 16.61, 19.2)}},
 	"a scanner falls behind during a freeze":         {clocks: ownScanner(0.03), faults: []fault{lag(6.1, 4), during(freezeClock, 6, 9)}},
-	"a gateway's backlog ends with its connection":   {clocks: echoing, faults: []fault{throttled(7.86, 10.02, 0.3), during(disconnect, 9.93, 10.23)}},
+	"a backlog ends with its connection":             {faults: []fault{throttled(7.86, 10.02, 0.3), during(disconnect, 9.93, 10.23)}},
 	"a scan repeats at another clock's freeze":       {clocks: ownScanner(2), faults: []fault{lag(5, 4), during(freezeClock, 13, 17), during(freezeScans, 16.65, 16.95)}},
 	"a scan repeats at a near clock's freeze":        {clocks: ownScanner(0.03), faults: []fault{lag(5, 4), during(freezeClock, 13, 17), during(freezeScans, 16.65, 16.95)}},
 	"a slower clock's scan repeats at a freeze":      {clocks: ownScanner(-0.7), faults: []fault{lag(5, 4), during(freezeClock, 13, 17), during(freezeScans, 16.65, 16.95)}},
@@ -139,26 +139,24 @@ var hardSchedules = map[string]schedule{
 	"a slightly late scanner passes a freeze":        {clocks: driftingScanner(0.03, 2e-4), faults: []fault{lag(5.12, 1), during(freezeClock, 6.565, 11.94), during(press, 7.225, 9.03), during(dropScans, 9.28, 11.02)}},
 	"a slower clock passes silent odometry":          {clocks: driftingScanner(-0.7, -2e-4), faults: []fault{during(dropOdometry, 0.25, 5.17)}},
 	"a scanner recovers after another clock's step":  {clocks: ownScanner(-2), faults: []fault{{kind: lagScans, from: 7.58, to: 11.58, size: 4}, at(stepClock, 10.51, 0.9), during(freezeScans, 11.48, 11.78)}},
-	"an outage hides a step back of one clock":       {maySilenceHideStep: true, clocks: ownScanner(-0.03), scanners: 2, faults: []fault{during(disconnect, 12.97, 14.47), at(stepClock, 13.47, -0.9995)}},
-	"a stall prolongs an outage over a step back":    {maySilenceHideStep: true, clocks: echoing, faults: []fault{during(stall, 9.2, 13.86), during(disconnect, 10.16, 10.21), at(stepClock, 11.45, -0.8995)}},
-	"odometry recovers in an outage with a step":     {maySilenceHideStep: true, clocks: ownScanner(2), scanners: 2, faults: []fault{{kind: lagOdometry, from: 10.15, to: 14.15, size: 4}, during(disconnect, 13.3, 14.8), at(stepClock, 14.33, 1000)}},
+	"an outage hides a step back of one clock":       {clocks: ownScanner(-0.03), scanners: 2, faults: []fault{during(disconnect, 12.97, 14.47), at(stepClock, 13.47, -0.9995)}},
+	"a stall prolongs an outage over a step back":    {faults: []fault{during(stall, 9.2, 13.86), during(disconnect, 10.16, 10.21), at(stepClock, 11.45, -0.8995)}},
+	"odometry recovers in an outage with a step":     {clocks: ownScanner(2), scanners: 2, faults: []fault{{kind: lagOdometry, from: 10.15, to: 14.15, size: 4}, during(disconnect, 13.3, 14.8), at(stepClock, 14.33, 1000)}},
 	"a late scanner meets a frozen clock's time":     {clocks: driftingScanner(-0.7, 2e-4), scanners: 2, faults: []fault{lag(8.525, 4), during(freezeClock, 9.515, 12.355), {kind: lagOdometry, from: 6.885, to: 20.885, size: 4}}},
 	"a frozen scan hides another clock's freeze":     {clocks: ownScanner(-2), scanners: 2, faults: []fault{lag(6.88, 4), during(freezeClock, 12.26, 16.72), during(freezeScans, 12.05, 17.32)}},
 	"a scanner returns just before a freeze ends":    {scanners: 2, faults: []fault{during(loseScanner, 11.52, 13.52), during(dropOdometry, 13.61, 13.78), during(freezeClock, 12.795, 13.675)}},
-	"a frozen scan follows an outage over a reset":   {maySilenceHideStep: true, scanners: 2, faults: []fault{during(disconnect, 13.7, 15.2), at(stepClock, 13.8, -1.4997), during(freezeScans, 14.99, 22.51)}},
-	"a lag ends in a gateway's outage with a step":   {maySilenceHideStep: true, clocks: echoing, faults: []fault{{kind: lagScans, from: 4.41, to: 8.41, size: 1}, during(disconnect, 7.64, 9.14), at(stepClock, 8.66, 1000)}},
-	"a dropout ends just after another clock's step": {maySilenceHideStep: true, clocks: ownScanner(-0.03), scanners: 2, faults: []fault{during(dropScans, 6.33, 7.24), at(stepClock, 7.13, 0.9002)}},
+	"a frozen scan follows an outage over a reset":   {scanners: 2, faults: []fault{during(disconnect, 13.7, 15.2), at(stepClock, 13.8, -1.4997), during(freezeScans, 14.99, 22.51)}},
+	"a lag ends late in an outage with a step":       {faults: []fault{{kind: lagScans, from: 4.41, to: 8.41, size: 1}, during(disconnect, 7.64, 9.14), at(stepClock, 8.66, 1000)}},
+	"a dropout ends just after another clock's step": {clocks: ownScanner(-0.03), scanners: 2, faults: []fault{during(dropScans, 6.33, 7.24), at(stepClock, 7.13, 0.9002)}},
 	"a dropout follows another clock's step":         {clocks: ownScanner(-0.03), scanners: 2, faults: []fault{at(stepClock, 7.13, 0.9002), during(dropScans, 7.503, 8.38)}},
-	"a dropout and a backlog hide a step":            {maySilenceHideStep: true, clocks: ownScanner(0.03), scanners: 2, faults: []fault{throttled(9.4, 11.05, 0.5), at(stepClock, 10.02, 0.9), during(dropScans, 10.07, 13.41)}},
-	"a dropout follows a step in a stall":            {maySilenceHideStep: true, clocks: ownScanner(0.03), scanners: 2, faults: []fault{at(stepClock, 10.06, 3), during(stall, 10.11, 12.43), during(dropScans, 10.9, 11.55)}},
+	"a dropout and a backlog hide a step":            {clocks: ownScanner(0.03), scanners: 2, faults: []fault{throttled(9.4, 11.05, 0.5), at(stepClock, 10.02, 0.9), during(dropScans, 10.07, 13.41)}},
+	"a dropout follows a step in a stall":            {clocks: ownScanner(0.03), scanners: 2, faults: []fault{at(stepClock, 10.06, 3), during(stall, 10.11, 12.43), during(dropScans, 10.9, 11.55)}},
 	"a frozen scan ends in a backlog after a freeze": {clocks: ownScanner(0.03), faults: []fault{during(freezeScans, 8.96, 10.96), during(freezeClock, 9.32, 10.21), throttled(10.46, 18.21, 0.3)}},
 	"a delay matches another clock's step back":      {clocks: ownScanner(0.7), scanners: 2, faults: []fault{lag(8.24, 1), at(stepClock, 9.78, -1), during(freezeClock, 12.06, 17.56), during(loseScanner, 12.32, 17.33)}},
 	"a late scanner is silent at another's step":     {clocks: ownScanner(30), scanners: 2, faults: []fault{lag(7.753, 1), at(stepClock, 10.743, -0.9999), during(dropScans, 11.703, 16.653), during(jitter, 12.453, 17.383)}},
 	"a frozen clock steps back twice":                {faults: []fault{lag(11.2, 4), during(freezeClock, 12.98, 20.28), at(stepClock, 13.24, -0.8999), at(stepClock, 16.63, -0.9996)}},
 	"a late scanner returns with a frozen stamp":     {faults: []fault{during(freezeClock, 4.052, 6.98), during(dropScans, 0.35, 7.07), at(stepClock, 4.33, -0.9999), lag(2.31, 4)}},
 }
-
-var echoing = clocks{hasGateway: true}
 
 func ownScanner(ahead float64) clocks { return driftingScanner(ahead, 0) }
 
@@ -212,16 +210,10 @@ func TestHardSeeds(t *testing.T) {
 		seed      uint64
 		situation string
 	}{
-		{"GatewaySimulation", 1126516819, "jitter makes a slightly late scanner stale for moments, which its subscriber hears of as one fault"},
 		{"Clocks", 885189122457, "a step forward is a gap in a subscriber's window, which ends only by advancing stamps"},
 		{"Buttons", 885189123878, "a step forward is a gap in a subscriber's window, which ends only by advancing stamps"},
 		{"Clocks", 1861790476450, "a frozen clock steps forward, and a late scan with that stamp arrives just when it would be due"},
 		{"OwnClocks", 1861790476711, "after a restart, the other devices reach the stamp of a frozen scanner whose clock is ahead"},
-		{"GatewayOwnClocks", 1861790476711, "after a restart, the other devices reach the stamp of a frozen scanner whose clock is ahead"},
-		{"GatewaySimulation", 618174405783, "the delay of a new world's first scan looks like another clock, but the further delay must show"},
-		{"GatewayOwnClocks", 618174405757, "a recovery during a reconnect looks like a step of the scanner's own clock"},
-		{"GatewayOwnClocks", 74596179127, "so does a dropout in a backlog"},
-		{"GatewaySimulation", 74596178995, "the pose that ends a seeming pause is delayed by jitter"},
 	} {
 		i := slices.IndexFunc(kinds, func(k kind) bool { return k.name == hard.kind })
 		if _, err := run(draw(kinds[i], hard.seed), nil); err != nil {
@@ -240,7 +232,6 @@ func TestHardSchedules(t *testing.T) {
 			s.scanners = max(1, hard.scanners)
 			s.clocks = hard.clocks
 			s.faults = hard.faults
-			s.maySilenceHideStep = hard.maySilenceHideStep
 			if _, err := run(s, nil); err != nil {
 				t.Errorf("%s, seed %d: %v", name, seed, err)
 			}

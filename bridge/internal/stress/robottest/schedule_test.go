@@ -68,10 +68,6 @@ type schedule struct {
 	clocks    clocks
 	rules     [2][]config.Rule
 	faults    []fault
-
-	// maySilenceHideStep lets a scanner that was silent during a step need a forget, as the manual does. Most
-	// recover by themselves, which the hard schedules without it require.
-	maySilenceHideStep bool
 }
 
 // kind biases schedules toward some faults.
@@ -81,7 +77,8 @@ type kind struct {
 	faults    []faultKind
 	marks     []string // situations that an ordinary test run must reach
 
-	hasOwnClocks, hasGateway bool // see clocks
+	hasOwnClocks, isRelayed bool // see clocks
+	isAimed                 bool // see schedule.aim
 }
 
 var (
@@ -102,9 +99,10 @@ var kinds = []kind{
 	{name: "Simulation", simulated: true, faults: slices.Concat(sensorFaults, linkFaults, brokerFaults, orders, []faultKind{pause, newWorld})},
 	{name: "Everything", faults: slices.Concat(sensorFaults, linkFaults, brokerFaults, orders, []faultKind{stepClock, freezeClock, loseScanner, lagOdometry})},
 	{name: "OwnClocks", hasOwnClocks: true, faults: slices.Concat(timingFaults, []faultKind{freezeClock})},
-	{name: "Gateway", hasGateway: true, faults: slices.Concat(timingFaults, []faultKind{freezeClock})},
-	{name: "GatewayOwnClocks", hasGateway: true, hasOwnClocks: true, faults: slices.Concat(timingFaults, []faultKind{freezeClock})},
-	{name: "GatewaySimulation", hasGateway: true, simulated: true, faults: slices.Concat(sensorFaults, linkFaults, []faultKind{pause, pause, newWorld})},
+	{name: "Passthrough", isRelayed: true, faults: slices.DeleteFunc(slices.Clone(timingFaults), func(k faultKind) bool { return k == stepClock })},
+	{name: "Aimed", isAimed: true, faults: orders},
+	{name: "AimedOwnClocks", isAimed: true, hasOwnClocks: true, faults: orders},
+	{name: "Restarts", faults: []faultKind{restart, restart, lagScans, lagOdometry, freezeScans, dropScans, stepClock, freezeClock}},
 }
 
 const (
@@ -137,7 +135,6 @@ func drawRules(random *rand.Rand) []config.Rule {
 func draw(k kind, seed uint64) *schedule {
 	random := rand.New(rand.NewPCG(seed, 1))
 	s := &schedule{seed: seed, robots: 1 + random.IntN(2), simulated: k.simulated, pace: 1, streams: random.IntN(3) > 0}
-	s.maySilenceHideStep = true
 	s.scanners = 1 + random.IntN(2)
 	if k.simulated {
 		s.pace = pick(random, 1, 1, 0.4, 2)
@@ -153,19 +150,45 @@ func draw(k kind, seed uint64) *schedule {
 			s.faults = append(s.faults, f)
 		}
 	}
+	if k.isAimed {
+		s.aim(rand.New(rand.NewPCG(seed, 9)))
+	}
 	s.dropUnknowableFaults()
 	return s
 }
 
+// aim replaces the faults by changes of the clock that are about as large as a scanner's delay, while
+// devices or the link may be interrupted.
+func (s *schedule) aim(random *rand.Rand) {
+	around := func(middle, spread float64) float64 { return middle + spread*(2*random.Float64()-1) }
+	size := around(2.5, 1)
+	when := around(12, 1)
+	s.robots = 1
+	s.faults = []fault{{kind: lagScans, from: 2, to: pick(random, around(when+size, size), 22), size: size}}
+	for range 1 + random.IntN(2) {
+		seconds := around(size, 0.3)
+		from := around(when, 1)
+		f := pick(random, at(stepClock, from, seconds), at(stepClock, from, -seconds), during(freezeClock, from, from+seconds))
+		if !slices.ContainsFunc(s.faults, func(other fault) bool { return excludes(f, other) }) {
+			s.faults = append(s.faults, f)
+		}
+	}
+	for _, k := range []faultKind{dropScans, dropOdometry, pick(random, disconnect, stall)} {
+		if random.IntN(2) == 0 {
+			s.faults = append(s.faults, during(k, around(when-1.5, 1.5), around(when+2, 2)))
+		}
+	}
+}
+
 // dropUnknowableFaults removes the faults that a broker finds when it first connects, after its own
-// restart or to a world that has run for a while. It knows nothing of the time before: it takes a
-// delay for a clock difference, and misses no sensor.
+// restart or to a world that has run for a while. It knows nothing of the time before: it misses no
+// sensor, and takes the delay of one with its own clock for a difference of the clocks.
 func (s *schedule) dropUnknowableFaults() {
 	for _, start := range slices.Clone(s.faults) {
 		outage := s.untilConnected(start)
 		isUnknown := start.kind == restart || start.kind == newWorld && outage.to > start.to
 		s.faults = slices.DeleteFunc(s.faults, func(f fault) bool {
-			needsHistory := f.kind == lagScans || f.kind == lagOdometry || f.kind == loseScanner
+			needsHistory := f.kind == lagScans && !s.clocks.datesScans() || f.kind == lagOdometry && !s.clocks.datesOdometry() || f.kind == loseScanner
 			return isUnknown && needsHistory && f.overlaps(outage)
 		})
 	}

@@ -1,7 +1,6 @@
 package robottest
 
 import (
-	"math"
 	"slices"
 
 	"callboard/bridge/drive/holds"
@@ -43,20 +42,6 @@ func (w *world) factsAtRest(robot int) explain.Facts {
 	return facts
 }
 
-// echoesAPause reports whether a robot's only scanner and its odometry have stopped within one step
-// behind a gateway. The gateway then sends the same as for a simulator that is paused between their readings.
-func (w *world) echoesAPause(robot int) bool {
-	lastStep := w.now - period/w.pace - step // a sensor that returns sends at the next one
-	b := w.server.bodies[robot]
-	r := w.active.robots[robot]
-	areSilent := func(at float64) bool { return w.has(dropScans, robot, at) && w.has(dropOdometry, robot, at) }
-	stopTogether := areSilent(lastStep) && math.Abs(b.sentScanAt-b.sentPoseAt) < 1.5*period
-	if w.has(jitter, -1, w.now) && areSilent(lastStep-longestJitter) { // that reading may not have arrived yet
-		stopTogether = stopTogether || math.Abs(r.frontScans.latest-r.poseStamp) < 1.5*period
-	}
-	return w.simulated && w.clocks.hasGateway && !w.server.twoScanners && stopTogether
-}
-
 // isTrue compares a reason with the schedule, the bodies and the states of the rules.
 func (w *world) isTrue(robot int, reason why.Reason) bool {
 	r := w.active.robots[robot]
@@ -81,7 +66,7 @@ func (w *world) isTrue(robot int, reason why.Reason) bool {
 		return hasHappened(press)
 	case why.PausedWorld:
 		newsAge := min(1.5, 0.5+2*w.active.link.usualLag) // a link that is slow from its start delays all replies
-		return w.server.stillUntil > max(0, w.now-newsAge) || w.echoesAPause(robot)
+		return w.server.stillUntil > max(0, w.now-newsAge)
 	case why.EarlierLimit, why.NoCommand, why.Ended:
 		return w.controllers[robot].sentAt <= j.disturbedAt // a later command would have moved it
 	case why.Starting, why.Unknown:

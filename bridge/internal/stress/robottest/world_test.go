@@ -165,12 +165,6 @@ func (w *world) end(f fault) {
 	switch f.kind {
 	case newWorld:
 		w.server.loadWorld()
-		for _, b := range w.brokers() {
-			for _, r := range b.robots {
-				r.firstScanAt = 0
-				r.startDelay = 0
-			}
-		}
 	case restart:
 		w.active = newBroker(w, false)
 	case takeover:

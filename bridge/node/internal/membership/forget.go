@@ -65,7 +65,7 @@ func (f *forgetting) result(robot string) (any, error) {
 	}
 	why := fmt.Sprintf("nothing to forget: no absent robot named %.64q is remembered", robot)
 	if f.upAt != "" {
-		why = "nothing to forget: " + robot + " is connected, and none of its sensors is missing or late since a reconnect"
+		why = "nothing to forget: " + robot + " is connected, and none of its sensors is missing, or late by its own clock"
 	}
 	if len(result.Unreachable) > 0 {
 		why += "; unreachable brokers: " + strings.Join(result.Unreachable, ", ")

@@ -132,7 +132,11 @@ func startRig(t *testing.T, c liveCase) *rig {
 	listener := must(net.Listen("tcp", "127.0.0.1:0"))
 	robot := must(server.New(server.Config{Listener: listener, Drivers: must(r.simulation.Drivers([]string{"r0"})), Clock: r.simulation.Clock}))
 	r.proxy = &proxy{liveCase: c, listener: must(net.Listen("tcp", "127.0.0.1:0")), server: listener.Addr().String(), now: r.elapsed}
-	settings, problems := config.Parse("wall.toml", fmt.Sprintf(wallConfig, r.proxy.listener.Addr(), c.hold), func(c *config.Config) {
+	text := fmt.Sprintf(wallConfig, r.proxy.listener.Addr(), c.hold)
+	if c.laserOffset != 0 {
+		text += "\n[robot.r0]\ndevice.ranger.clock = \"own\"\n"
+	}
+	settings, problems := config.Parse("wall.toml", text, func(c *config.Config) {
 		c.Broker.ID = "wall"
 		c.Broker.Listen = "127.0.0.1:0"
 		c.Broker.Data = t.TempDir()

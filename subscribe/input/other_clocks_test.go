@@ -15,8 +15,8 @@ type askedRobot struct {
 	base, scanner input.Input
 }
 
-func newAskedRobot(isEchoing bool) *askedRobot {
-	r := &askedRobot{Record: input.Record{Live: true, Server: input.RealServer, Echoing: isEchoing}}
+func newAskedRobot(isRelayed bool) *askedRobot {
+	r := &askedRobot{Record: input.Record{Live: true, Server: input.RealServer, HasOtherClocks: isRelayed}}
 	r.base.Name = "base"
 	r.scanner.Name = "scanner"
 	r.scanner.Ranges = true
@@ -42,7 +42,7 @@ func (r *askedRobot) reply(clock, now float64) {
 
 func (r *askedRobot) sees() bool { return r.Expiry(&r.scanner, input.Need{Prompt: true}).Current() }
 
-func TestEchoOfAnotherRobotIsNoStep(t *testing.T) {
+func TestRepliesOfAnotherClockShowNoStep(t *testing.T) {
 	for seed := range uint64(100) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		r := newAskedRobot(true)
@@ -54,8 +54,8 @@ func TestEchoOfAnotherRobotIsNoStep(t *testing.T) {
 				sent += 0.1
 				r.sendAll(sent, now)
 			}
-			echoes := []float64{sent, now - 0.3}
-			r.reply(echoes[random.IntN(2)], now+0.05)
+			clocks := []float64{sent, now - 0.3}
+			r.reply(clocks[random.IntN(2)], now+0.05)
 			if now-sent > 0.8 && r.sees() {
 				t.Fatalf("seed %d: a scan of %.2f s ago is current", seed, now-sent)
 			}
@@ -63,34 +63,7 @@ func TestEchoOfAnotherRobotIsNoStep(t *testing.T) {
 	}
 }
 
-func TestEchoEndsNoStoredDelay(t *testing.T) {
-	r := newAskedRobot(true)
-	late := input.Baseline{Lag: -900, Late: true}
-	r.ExpectBaselines(map[string]input.Baseline{"base": late, "scanner": late})
-	for i := range 100 {
-		now := float64(i) / 10
-		r.sendAll(now-3, now)
-		r.reply(now-2.99, now+0.05)
-		if r.sees() {
-			t.Fatalf("at %.1f s, a scan of 3 s ago is current", now)
-		}
-	}
-}
-
-func TestEchoIsNotTheDeclaredClock(t *testing.T) {
-	r := newAskedRobot(true)
-	r.scanner.Declared.Clock = player.ServerClock
-	for i := range 100 {
-		now := float64(i) / 10
-		r.sendAll(now, now)
-		r.reply(now+2, now+0.05)
-		if !r.sees() {
-			t.Fatalf("at %.1f s, a new scan is not current", now)
-		}
-	}
-}
-
-func TestShortLossBehindEchoHasRemedy(t *testing.T) {
+func TestShortLossBehindPassthroughHasRemedy(t *testing.T) {
 	r := newAskedRobot(true)
 	for i := range 100 {
 		now := float64(i) / 10
@@ -98,7 +71,7 @@ func TestShortLossBehindEchoHasRemedy(t *testing.T) {
 		r.sendAll(clock, now)
 		r.reply(clock, now+0.05)
 	}
-	if !r.scanner.LateSinceRestart() {
+	if !r.scanner.MayHaveLostTime() {
 		t.Error("forget does not apply to the scanner")
 	}
 }
@@ -155,6 +128,10 @@ func stepScannersClock(t *testing.T, behind, baseStep float64) {
 	r := newAskedRobot(false)
 	rear := input.Input{Name: "rear", Ranges: true}
 	r.Add(&rear)
+	if behind == 0 { // nothing else shows that it is not the server's
+		rear.Declared.Clock = player.OwnClock
+		r.scanner.Declared.Clock = player.OwnClock
+	}
 	for i := range 300 {
 		now := float64(i) / 10
 		delay := min(3, 0.8*max(0, now-10))
@@ -168,7 +145,7 @@ func stepScannersClock(t *testing.T, behind, baseStep float64) {
 	}
 }
 
-func TestDroppedBacklogBehindEchoRecovers(t *testing.T) {
+func TestDroppedBacklogBehindPassthroughRecovers(t *testing.T) {
 	lagFrom5To10 := func(r *askedRobot, isOnLink bool) {
 		for i := 50; i < 100; i++ {
 			now := float64(i) / 10
@@ -222,7 +199,7 @@ func TestDroppedBacklogBehindEchoRecovers(t *testing.T) {
 	}
 }
 
-func TestStepBehindEchoIsNoRecovery(t *testing.T) {
+func TestStepBehindPassthroughIsNoRecovery(t *testing.T) {
 	for _, step := range []float64{2.7, 3, 3.2, 5} {
 		r := newAskedRobot(true)
 		sent := 0.0
@@ -244,13 +221,13 @@ func TestStepBehindEchoIsNoRecovery(t *testing.T) {
 				break
 			}
 		}
-		if !r.scanner.LateSinceRestart() {
+		if !r.scanner.MayHaveLostTime() {
 			t.Errorf("step of %g s: forget does not apply to the scanner", step)
 		}
 	}
 }
 
-func TestStepBackInAFreezeHidesNoBacklogBehindAnEcho(t *testing.T) {
+func TestStepBackInAFreezeHidesNoBacklogBehindPassthrough(t *testing.T) {
 	r := newAskedRobot(true)
 	for tenths := range 200 {
 		taken := float64(tenths) / 10
@@ -285,7 +262,7 @@ func checkStepDuringAReconnect(t *testing.T, step float64, hasRear bool) {
 	var base, front, rear *input.Input
 	connect := func() {
 		record.Clear()
-		record.Echoing = true
+		record.HasOtherClocks = true
 		base = &input.Input{Name: "base"}
 		front = &input.Input{Name: "front", Ranges: true}
 		rear = &input.Input{Name: "rear", Ranges: true}
