@@ -37,7 +37,10 @@ func Condition(robot string, x subscribe.Explanation) why.Answer {
 	for _, lack := range x.OffClock {
 		a.Reasons = append(a.Reasons, why.Reason{Code: why.Blind, Message: lack.String()})
 	}
-	if len(a.Reasons) > 0 {
+	switch {
+	case len(a.Reasons) > 0 && x.Value != nil:
+		a.Summary += ", but blind: " + a.Reasons[0].Message
+	case len(a.Reasons) > 0:
 		a.Summary += ": " + a.Reasons[0].Message
 	}
 	return a

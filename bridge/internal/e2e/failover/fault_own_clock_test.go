@@ -159,3 +159,16 @@ func TestVeryLateScannerStaysLateWithoutAWitness(t *testing.T) {
 		s.wantStanding(&r.Robot, "laser:0 is stale")
 	})
 }
+
+func TestDeclarationForgivesNoDelayThatTheBrokerSawBegin(t *testing.T) {
+	simulateSite(t, "reload", func(s *faultSite) {
+		r := &faultRover{Robot: rig.Robot{Lasers: 1}}
+		s.start(s.Player(r).Table("r0") + limitWhen(nearWall) + "[robot.r0]\n")
+		r.becomeLate()
+		s.Edit(s.Active.File, "[robot.r0]\n", ownClock)
+		s.Active.Reload()
+		s.wantStanding(&r.Robot, "send ROBOT forget")
+		r.DelayLastLaser(0)
+		s.wantDriving(&r.Robot)
+	})
+}
