@@ -11,6 +11,7 @@ import (
 
 // hardSchedules have found faults, and are too rare for an ordinary run. Their rules and walls are still drawn.
 var hardSchedules = map[string]schedule{
+	"a reset precedes a stall":                       {faults: []fault{at(stepClock, 10.1, -1.4996), during(slowClients, 10.22, 15.29)}},
 	"a scanner catches up by a freeze":               {faults: []fault{{kind: lagScans, from: 2, to: 15.5, size: 2.57}, during(freezeClock, 12.82, 15.41)}},
 	"one of two clocks freezes":                      {clocks: clocks{base: deviceClock{isOwn: true, ahead: 30}}, faults: []fault{during(freezeClock, 8, 11)}},
 	"a short step back":                              {faults: []fault{at(stepClock, 8, -0.9)}},

@@ -3,6 +3,7 @@ package robottest
 import (
 	"cmp"
 	"os"
+	"runtime/debug"
 	"strconv"
 	"testing"
 
@@ -14,6 +15,12 @@ const usualCount = 60
 
 // mostFailures ends the schedules of one kind.
 const mostFailures = 30
+
+// The heap is small, so the collector would otherwise take a third of the time.
+func TestMain(m *testing.M) {
+	debug.SetGCPercent(1600)
+	m.Run()
+}
 
 func number(t *testing.T, variable string, fallback uint64) uint64 {
 	t.Helper()
