@@ -82,6 +82,7 @@ func (r *robot) follows() bool {
 func (r *robot) changed(d *player.Device) {
 	if !d.Annotation.Published {
 		r.suspension.note(d.Annotation.Resetting, r.session.now())
+		r.probedDevice.CompareAndSwap(nil, new(d.Addr)) // it may have begun without devices
 	}
 	r.clips.Known(d)
 	r.core.Known(d)

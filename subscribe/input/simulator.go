@@ -196,7 +196,7 @@ func (r *Record) compareClocks(lead float64) {
 // readings can keep up with real time even through a growing backlog.
 func (r *Record) mayOutrunBacklog() bool {
 	const repliesToKnow = 8
-	mayBeFast := r.isFast || r.Server == SimulatedServer && r.runningReplies < repliesToKnow
+	mayBeFast := r.isFast && r.runsAtAnyRate() || r.Server == SimulatedServer && r.runningReplies < repliesToKnow
 	return mayBeFast && r.measured
 }
 
