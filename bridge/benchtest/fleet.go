@@ -10,6 +10,8 @@ import (
 	"math"
 	"net"
 	"strings"
+	"sync/atomic"
+	"time"
 
 	"callboard/bridge/config"
 	"callboard/player"
@@ -37,7 +39,11 @@ type Fleet struct {
 type robot struct {
 	server    *server.Server
 	publisher server.Publisher
+	lead      atomic.Int64 // ns, of its latest stamp over the wall clock
 }
+
+// clock continues the latest stamp, so that a broker finds the scans on time.
+func (r *robot) clock() float64 { return float64(time.Now().UnixNano()+r.lead.Load()) / 1e9 }
 
 // Devices implements server.Driver, as the methods below do.
 func (r *robot) Devices() []server.DeviceInfo {
@@ -88,7 +94,7 @@ func NewFleetOn(robots, beams int, listen func(robot int) (net.Listener, error))
 			return nil, err
 		}
 		r := &robot{}
-		if r.server, err = server.New(server.Config{Listener: l, Drivers: []server.Driver{r}}); err != nil {
+		if r.server, err = server.New(server.Config{Listener: l, Drivers: []server.Driver{r}, Clock: r.clock}); err != nil {
 			return nil, err
 		}
 		f.robots = append(f.robots, r)
@@ -152,12 +158,14 @@ func (f *Fleet) Players() []config.Player {
 }
 
 // Publish has a robot give a reading.
-func (f *Fleet) Publish(robot int, near bool, time float64) {
+func (f *Fleet) Publish(robot int, near bool, stamp float64) {
 	body := f.far
 	if near {
 		body = f.near
 	}
-	f.robots[robot].publisher.PublishBody(laser, iface.DataLaserScan, time, body)
+	r := f.robots[robot]
+	r.lead.Store(int64(stamp*1e9) - time.Now().UnixNano())
+	r.publisher.PublishBody(laser, iface.DataLaserScan, stamp, body)
 }
 
 // Dropped counts the readings that a server had no room for, or nobody to send to.

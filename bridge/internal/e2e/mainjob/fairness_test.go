@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"callboard/bridge"
 	"callboard/bridge/config"
@@ -135,7 +136,9 @@ func TestRulesAndStopsBesideACostlyClient(t *testing.T) {
 	base := brokertest.NewScanningBase(t)
 	var scan atomic.Pointer[iface.LaserData]
 	scan.Store(brokertest.ScanOf(3))
-	brokertest.KeepScanning(t, func(at float64) { base.Pub.Publish(player.Addr{Interf: player.InterfaceLaser}, 1, at, scan.Load()) })
+	brokertest.KeepScanning(t, func(float64) {
+		base.Pub.Publish(player.Addr{Interf: player.InterfaceLaser}, 1, float64(time.Now().UnixMicro())/1e6, scan.Load())
+	})
 	b := base.Broker("b", func(c *config.Config) {
 		c.Players = []config.Player{{Address: base.Address, Robot: "r0"}}
 		c.Rules = brokertest.NearRule(0.25)
