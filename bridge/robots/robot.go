@@ -38,7 +38,8 @@ type robot struct {
 	pilot    *pilot.Pilot
 	resumed  *int64 // µs: the last tick before a takeover, until a later one is tested
 
-	probedDevice concurrent.Pointer[player.Addr] // names it to a gateway that serves several servers
+	probedDevice     concurrent.Pointer[player.Addr] // names it to a gateway that serves several servers
+	hadOtherIdentity atomic.Bool                     // than the one that its ROS source has just been given
 
 	departed chan struct{} // closed when its last tick is tested; see session.depart
 

@@ -44,6 +44,14 @@ func (r *robot) expectROSSensors() {
 	}
 }
 
+// doubtROSReadings follows a takeover. A standby that first saw a sensor frozen has timed it by receipt, so
+// its readings are no evidence. It requires the testing lock.
+func (r *robot) doubtROSReadings() {
+	if r.hadOtherIdentity.Swap(false) {
+		r.views()[0].Inputs().AwaitNewStamps()
+	}
+}
+
 // unknownSensors returns the sensors that only the source remembers, as after a restart.
 func unknownSensors(all []player.Addr, known []view.Source) (unknown []view.Source) {
 	for _, a := range all {
@@ -99,6 +107,10 @@ func (m Memory) restoreROS(record memory.Record) bool {
 	bridges := m.rosBridges()
 	i := slices.IndexFunc(bridges, func(b members.Bridge) bool { return b.Has(record.Of) })
 	if i >= 0 && record.ROS != "" {
+		if one := m.robots.find(record.Of.Robot); one != nil { // on a standby
+			own, _ := bridges[i].Source.Identities()
+			one.hadOtherIdentity.Store(own[one.name] != record.ROS)
+		}
 		if err := bridges[i].Source.Remember(record.Of.Robot, record.ROS); err != nil {
 			m.robots.log.Error("cannot restore a ROS robot", "robot", record.Of.Robot, "error", err)
 		}

@@ -38,6 +38,7 @@ var alwaysSampled = []string{
 	"pair/emergency/imminent/broker-stalled",
 	"pair/lane/owner/new-standby",
 	"pair/stop-all/imminent/broker-stalled",
+	"pair/wall/hung/new-standby",
 }
 
 func TestMain(m *testing.M) {
