@@ -40,7 +40,7 @@ type Broker struct {
 	Links     string  // other brokers connect here; "" means none
 	Data      string  // directory; default $XDG_STATE_HOME/callboard/<id> or ~/.local/state/callboard/<id>
 	Heartbeat float64 // s; default 1
-	Insecure  bool    // listen beyond loopback without tokens, and for links without TLS.ClientCA
+	Insecure  bool    // see Config.AllowsRemote
 
 	RequirePongs bool     // ROS and Foxglove clients that never answer pings may not drive
 	Origins      []string // of pages of others that may use the WebSocket and the API: https://HOST[:PORT]

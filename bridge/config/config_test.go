@@ -299,7 +299,7 @@ devices = "laser:0"
 7:1: segment[1].rate: is 1000 bits per second; expected 1Mbit to 100Gbit
 8:1: segment[2].group: "239.255.67.66:8803" is used by another segment; expected a group for each (the other is segment[1])
 10:1: segment[2].speed: unknown key; expected one of datagram, group, interface or rate`},
-		{"standby", "[standby]\nside = \"C\"\ninner = [\"10.1.0.1:8805\"]\naddress = \"10.0.0.100\"\nwitness = \"b7\"\nheartbeat = 2\ntake_over_after = 0.1\nspare = 1", `1:1: standby.outer: is missing; expected HOST:PORT where programs reach the other side
+		{"standby", "[standby]\nside = \"C\"\ninner = [\"127.1.0.1:8805\"]\naddress = \"10.0.0.100\"\nwitness = \"b7\"\nheartbeat = 2\ntake_over_after = 0.1\nspare = 1", `1:1: standby.outer: is missing; expected HOST:PORT where programs reach the other side
 2:1: standby.side: "C" is not a side of a pair; expected "A" at one broker and "B" at the other
 3:1: standby.inner: has 1 addresses; expected two HOST:PORT on the replication link: this side's own, and the other's
 4:1: standby.address: "10.0.0.100" is not an address with a prefix length; expected one such as 10.0.0.100/24
@@ -308,11 +308,11 @@ devices = "laser:0"
 7:1: standby.take_over_after: is 0.1; expected 40 s (20 heartbeats) or more, or no value, so that a side that may lack data waits for the other
 8:1: standby.spare: unknown key; expected one of address, heartbeat, inner, interface, on_active, outer, reference, side, take_over_after or witness`},
 		{"standby without a side", "[standby]\nouter = \"10.0.0.2:8800\"", `1:1: standby: names no side; expected side = "A" at one broker of the pair and "B" at the other`},
-		{"standby both ways", "[standby]\nside = \"A\"\ninner = [\"10.1.0.1:8805\", \"10.1.0.2:8805\"]\nouter = \"10.0.0.2:8800\"\naddress = \"10.0.0.100/24\"\ninterface = \"eth0\"\non_active = [\"x\"]", `7:1: standby.on_active: conflicts with standby.address; expected only one of them`},
-		{"standby twice the same", "[standby]\nside = \"A\"\ninner = [\"10.1.0.1:8805\", \"10.1.0.1:8805\"]\nouter = \"nowhere\"\ninterface = \"eth0\"\nheartbeat = 0.1\ntake_over_after = 60", `3:1: standby.inner: "10.1.0.1:8805" is this side's own address and the other's; expected two
+		{"standby both ways", "[standby]\nside = \"A\"\ninner = [\"127.1.0.1:8805\", \"127.1.0.2:8805\"]\nouter = \"10.0.0.2:8800\"\naddress = \"10.0.0.100/24\"\ninterface = \"eth0\"\non_active = [\"x\"]", `7:1: standby.on_active: conflicts with standby.address; expected only one of them`},
+		{"standby twice the same", "[standby]\nside = \"A\"\ninner = [\"127.1.0.1:8805\", \"127.1.0.1:8805\"]\nouter = \"nowhere\"\ninterface = \"eth0\"\nheartbeat = 0.1\ntake_over_after = 60", `3:1: standby.inner: "127.1.0.1:8805" is this side's own address and the other's; expected two
 4:1: standby.outer: "nowhere" is not an address; expected HOST:PORT
 5:1: standby.interface: is set without an address; expected standby.address too`},
-		{"standby as it should be", "[standby]\nside = \"B\"\ninner = [\"10.1.0.1:8805\", \"10.1.0.2:8805\"]\nouter = \"10.0.0.2:8800\"\non_active = [\"x\", \"y\"]", ``},
+		{"standby as it should be", "[standby]\nside = \"B\"\ninner = [\"127.1.0.1:8805\", \"127.1.0.2:8805\"]\nouter = \"10.0.0.2:8800\"\non_active = [\"x\", \"y\"]", ``},
 		{"pool with the store's servers", "[pool]\nname = \"a.b\"\nreplicas = 7\n[store]\nnats = [\"a\"]", `2:1: pool.name: "a.b" is not a valid pool name; expected up to 200 letters, digits, - and _
 3:1: pool.replicas: is 7; expected 1 to 5 servers
 5:9: store.nats[0]: "a" is not an address of a NATS server; expected nats://HOST:PORT, or tls://HOST:PORT`},
@@ -332,7 +332,7 @@ devices = "laser:0"
 10:9: store.tls.ca_file: DIR/lab.token holds no certificate; expected a PEM file
 10:32: store.tls.cert_file: is set without its key; expected store.tls.key_file too
 11:1: store.spare: unknown key; expected one of credentials_file, domain, lease, max_bytes, nats, password_file, replicas, stream, tls, token_file or user`},
-		{"store of a pair", "[store]\nnats = [\"nats://a\", \"nats://b\"]\npassword_file = \"lab.token\"\n[standby]\nside = \"A\"\ninner = [\"10.1.0.1:8805\", \"10.1.0.2:8805\"]\nouter = \"10.0.0.2:8800\"", `1:1: warning: store.replicas: is 1 though 2 servers are listed, so losing one server can lose data; expected 3
+		{"store of a pair", "[store]\nnats = [\"nats://a\", \"nats://b\"]\npassword_file = \"lab.token\"\n[standby]\nside = \"A\"\ninner = [\"127.1.0.1:8805\", \"127.1.0.2:8805\"]\nouter = \"10.0.0.2:8800\"", `1:1: warning: store.replicas: is 1 though 2 servers are listed, so losing one server can lose data; expected 3
 1:1: store: conflicts with [standby]: a pair keeps its own copy; expected only one of them
 3:1: store.password_file: is set without its user; expected store.user too`},
 		{"adhoc, empty", "[adhoc]\n", `registry.mode: is "one", but with [adhoc] any broker may be unreachable; expected "every"

@@ -101,6 +101,7 @@ func TestReferenceChangesNothing(t *testing.T) {
 
 const (
 	exampleBroker    = "[broker]\nid = 'b1'\n"
+	exampleTLS       = "\n[tls]\ncert = 'b1.crt'\nkey = 'b1.key'\nclient_ca = 'brokers.crt'\n"
 	exampleNeighbour = exampleBroker + "[[neighbour]]\nid = 'b2'\naddress = '127.0.0.1:8812'\n"
 )
 
@@ -115,9 +116,10 @@ var companions = map[string]string{
 	"neighbour":           exampleBroker,
 	"registry":            exampleNeighbour,
 	"adhoc":               "[broker]\nlinks = '127.0.0.1:8801'\n[registry]\nmode = 'every'",
-	"standby.address":     "interface = 'eth0'",
-	"standby.interface":   "address = '10.0.0.100/24'",
-	"standby.witness":     exampleNeighbour,
+	"standby":             exampleTLS,
+	"standby.address":     "interface = 'eth0'" + exampleTLS,
+	"standby.interface":   "address = '10.0.0.100/24'" + exampleTLS,
+	"standby.witness":     exampleNeighbour + exampleTLS,
 	"store.user":          "password_file = 'nats.password'",
 	"store.password_file": "user = 'b1'",
 	"store.tls.cert_file": "tls.key_file = 'b1.key'",

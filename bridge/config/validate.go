@@ -31,6 +31,7 @@ type checks struct {
 func (c *Config) Validate() problem.List {
 	k := &checks{c: c}
 	k.broker()
+	k.access()
 	k.tls()
 	k.limits()
 	k.players()
@@ -66,38 +67,15 @@ func (k *checks) warn(key, text string) {
 	k.problems = append(k.problems, p)
 }
 
-// proxiedWithoutTokens refuses a public URL for a broker on loopback that gives everyone full access.
-func (k *checks) proxiedWithoutTokens() {
-	b := k.c.Broker
-	listenHost, _, _ := net.SplitHostPort(b.Listen)
-	public, err := url.Parse(b.URL)
-	if err != nil || !isLoopback(listenHost) || len(k.c.Tokens) > 0 || b.Insecure {
-		return
-	}
-	isWebSocket := public.Scheme == "ws" || public.Scheme == "wss"
-	if host := public.Hostname(); isWebSocket && host != "" && !isLoopback(host) && !strings.HasSuffix(host, ".localhost") {
-		k.say("broker.url", fmt.Sprintf("%q can be reached from other machines, and without tokens everyone has full access; expected a [[token]], or insecure = true", host))
-	}
-}
-
 func (k *checks) broker() {
 	b := k.c.Broker
 	k.say("broker.id", idProblem(b.ID))
-	if what := addressProblem(b.Listen, true); what != "" {
-		k.say("broker.listen", what)
-	} else if host, _, _ := net.SplitHostPort(b.Listen); !isLoopback(host) && len(k.c.Tokens) == 0 && !b.Insecure {
-		k.say("broker.listen", fmt.Sprintf("%q can be reached from other machines, and without tokens everyone has full access; expected a loopback address, a [[token]], or insecure = true", b.Listen))
-	}
+	k.say("broker.listen", addressProblem(b.Listen, true))
 	if b.URL != "" {
 		k.url(b.URL)
-		k.proxiedWithoutTokens()
 	}
 	if b.Links != "" {
-		if what := addressProblem(b.Links, true); what != "" {
-			k.say("broker.links", what)
-		} else if host, _, _ := net.SplitHostPort(b.Links); !isLoopback(host) && k.c.TLS.ClientCA == "" && k.c.Adhoc == nil && !b.Insecure {
-			k.say("broker.links", fmt.Sprintf("%q can be reached from other machines, and links are not authenticated: any program could be a neighbour, get readings and drive robots; expected tls.client_ca, a loopback address, or insecure = true", b.Links))
-		}
+		k.say("broker.links", addressProblem(b.Links, true))
 	}
 	if b.Data == "" {
 		k.say("broker.data", "there is no home directory to keep it in; expected a directory")
@@ -228,11 +206,9 @@ func (k *checks) neighbours() {
 			k.say(key+".address", "is missing; expected HOST:PORT of the neighbour's links")
 		} else {
 			k.say(key+".address", addressProblem(n.Address, false))
-			k.proven(key+".address", n)
 		}
 		for _, other := range n.Others {
 			k.say(key+".others", addressProblem(other, false))
-			k.proven(key+".others", Neighbour{ID: n.ID, Address: other})
 		}
 	}
 	k.registry()
@@ -254,15 +230,6 @@ func (k *checks) registry() {
 		k.say("registry.broker", what)
 	} else if len(k.c.Neighbours) == 0 {
 		k.say("registry.broker", fmt.Sprintf("%q is unknown: this broker has no neighbour to reach it by; expected %q or a [[neighbour]]", registry, own))
-	}
-}
-
-// proven checks that a neighbour which this broker dials on another machine can
-// prove who it is.
-func (k *checks) proven(key string, n Neighbour) {
-	host, _, err := net.SplitHostPort(n.Address)
-	if err == nil && n.ID > k.c.Broker.ID && !isLoopback(host) && k.c.TLS.ClientCA == "" && k.c.Adhoc == nil && !k.c.Broker.Insecure {
-		k.say(key, fmt.Sprintf("%q is on another machine, and the link is not authenticated; expected tls.client_ca, a loopback address, or insecure = true", n.Address))
 	}
 }
 
