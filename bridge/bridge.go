@@ -231,7 +231,7 @@ func (b *Bridge) newPush(broker clientapi.Broker) error {
 		Page: b.config.Page, World: b.plan, Words: b.words, Scenario: b.scenario, LookBack: b.lookBack, Why: b.why, Peers: b.peers, Extra: map[string]func() any{}, Actions: map[string]Action{}, Ready: b.ready, Metrics: b.metrics, Logger: b.config.Logger,
 		MaxSessions: c.Limits.Connections, MaxSubscriptions: c.Limits.ClientSubscriptions, Memory: c.Limits.Memory, Hosts: hosts(c.Broker.URL), Origins: c.Broker.Origins,
 		RequirePongs: c.Broker.RequirePongs, Clips: &b.clips, WindowBytes: overlay.WindowBytes(c.Limits.Inbox.Bytes),
-		MayHavePeers: b.mayHavePeers,
+		MayHavePeers: b.mayHavePeers, AllowsProxies: c.AllowsRemote(config.Clients),
 	}
 	b.addROSDialects(&p)
 	maps.Copy(p.Extra, b.config.Extra)

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"callboard/bridge/config"
+	"callboard/bridge/extensions"
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/robots/poses"
 	"callboard/internal/clock"
@@ -61,6 +62,9 @@ func (b *Bridge) apply(c *config.Config) error {
 	b.settings.Store(next)
 	defer b.switchSources(old, next) // after the last stops of the ended sessions
 	b.push.SetAccess(next.access)
+	if role, ok := b.role.(extensions.Linked); ok && next.hasOtherAuthorities(old) {
+		role.DropUntrusted(next.linkTLS)
+	}
 	b.warnOfPorts(next)
 	if l == nil {
 		return nil
@@ -118,7 +122,7 @@ func (b *life) reloadLinks(old, next *settings) error {
 			b.links.Reconnect(api.BrokerID(n.ID))
 		}
 	}
-	if next.linkTLS != nil && !next.linkTLS.Authorities.Equal(old.linkTLS.Authorities) {
+	if next.hasOtherAuthorities(old) {
 		b.links.DropUntrusted(next.linkTLS)
 	}
 	return nil

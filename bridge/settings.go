@@ -40,7 +40,7 @@ func newSettings(c *config.Config, ports map[string]int) (s *settings, err error
 	if s.compiler, err = condition.New(condition.Config{Zones: c.Zones, Length: c.Limits.ConditionLength}); err != nil {
 		return nil, err
 	}
-	if s.access, err = push.NewAccess(tokens(c.Tokens), c.Broker.Origins); err != nil {
+	if s.access, err = push.NewAccess(tokens(c.Tokens), c.Broker.Origins, c.AllowsRemote(config.Clients)); err != nil {
 		return nil, err
 	}
 	if s.queues, err = api.NewReconfigure(queues(c.Queues), len(c.Neighbours) > 0 || c.Adhoc != nil); err != nil {
@@ -73,6 +73,11 @@ func (s *settings) loadCertificate() (err error) {
 	}
 	s.chain = certdates.Chain(s.certificate.Certificate)
 	return nil
+}
+
+// hasOtherAuthorities reports whether the certificates of tls.client_ca have changed since old.
+func (s *settings) hasOtherAuthorities(old *settings) bool {
+	return s.linkTLS != nil && !s.linkTLS.Authorities.Equal(old.linkTLS.Authorities)
 }
 
 // lists reports whether a Player server, or one of its robots, is configured.

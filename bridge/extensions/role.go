@@ -36,6 +36,12 @@ type Role interface {
 	Close() error
 }
 
+// Linked is a Role with a link of its own.
+type Linked interface {
+	// DropUntrusted closes the link if t does not accept the certificate at its other end.
+	DropUntrusted(t *link.TLS)
+}
+
 // Environment holds the parts of a process that outlast its brokers.
 type Environment struct {
 	Process Process

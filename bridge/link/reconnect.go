@@ -4,6 +4,7 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"net"
 
 	"callboard/bridge/overlay/api"
 )
@@ -24,12 +25,22 @@ func (l *Links) DropUntrusted(t *TLS) {
 		if s == nil {
 			continue
 		}
-		if conn, ok := s.conn.Conn.(*tls.Conn); ok {
-			if err := t.verifyChain(conn.ConnectionState()); err != nil {
-				s.end(fmt.Errorf("the certificate is no longer trusted: %w", err))
-			}
+		if err := t.CheckTrust(s.conn.Conn); err != nil {
+			s.end(err)
 		}
 	}
+}
+
+// CheckTrust returns an error if conn uses TLS, and t does not accept its peer certificate.
+func (t *TLS) CheckTrust(conn net.Conn) error {
+	secured, ok := conn.(*tls.Conn)
+	if !ok {
+		return nil
+	}
+	if err := t.verifyChain(secured.ConnectionState()); err != nil {
+		return fmt.Errorf("the certificate is no longer trusted: %w", err)
+	}
+	return nil
 }
 
 func (p *peer) currentSession() *session {

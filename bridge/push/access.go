@@ -14,22 +14,23 @@ import (
 
 // Access is an immutable set of tokens and allowed origins.
 type Access struct {
-	tokens  *tokens
-	origins []string
+	tokens        *tokens
+	origins       []string
+	allowsProxies bool
 }
 
-// NewAccess validates values for Config.Tokens and Config.Origins.
-func NewAccess(tokens []Token, origins []string) (*Access, error) {
+// NewAccess validates values for Config.Tokens, Config.Origins and Config.AllowsProxies.
+func NewAccess(tokens []Token, origins []string, allowsProxies bool) (*Access, error) {
 	for i, t := range tokens {
 		if t.Secret == "" {
 			return nil, fmt.Errorf("push: token %d (%s) has no secret", i, t.Grant.Token)
 		}
 	}
-	return &Access{newTokens(tokens), origins}, nil
+	return &Access{tokens: newTokens(tokens), origins: origins, allowsProxies: allowsProxies}, nil
 }
 
-// SetAccess replaces the tokens and origins. It closes the connections whose token or
-// origin was removed, and those whose rights have changed. The latter may reconnect.
+// SetAccess replaces the tokens and origins. It closes the connections whose token, origin
+// or proxy is no longer allowed, and those whose rights have changed. The latter may reconnect.
 func (s *Server) SetAccess(a *Access) {
 	s.access.Store(a)
 	s.mu.Lock()
@@ -68,6 +69,9 @@ func (s *Server) listedOrigin(r *http.Request) string {
 func (s *session) checkAccess() {
 	if s.origin != "" && !s.server.configured(s.origin) {
 		s.revoke(protocol.Forbidden, "the origin is no longer allowed")
+	}
+	if s.isProxied && !s.server.access.Load().allowsProxies {
+		s.revoke(protocol.Forbidden, proxyRefusal)
 	}
 	c := s.credential.Load()
 	if c == nil {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io/fs"
 	"log/slog"
+	"maps"
 	"mime"
 	"net"
 	"net/http"
@@ -136,6 +137,7 @@ func (s *Server) viewClip(w http.ResponseWriter, r *http.Request, clip clientapi
 			p.Out.Host = ""
 			p.Out.Header.Del("Origin")
 			p.Out.Header.Del("Authorization")
+			maps.DeleteFunc(p.Out.Header, func(name string, _ []string) bool { return isProxyHeader(name) })
 		},
 		Transport: &http.Transport{
 			DisableKeepAlives: true, DisableCompression: true,

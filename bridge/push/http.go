@@ -183,13 +183,19 @@ func page(files http.Handler, sources func() string) http.Handler {
 
 // ours refuses requests under a foreign name when anyone on this machine may
 // do everything: a page of another site whose name was made to lead to
-// loopback (DNS rebinding) would be of our origin.
+// loopback (DNS rebinding) would be of our origin. It also refuses a proxy,
+// which makes a remote client look local.
 func (s *Server) ours(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		local, _ := r.Context().Value(http.LocalAddrContextKey).(net.Addr)
 		if !s.access.Load().tokens.required() && local != nil && isLoopbackAddr(local) && !s.isOurName(r.Host) {
 			s.metrics.refused.Of("host").Inc()
 			refuse(w, http.StatusForbidden, protocol.Forbidden, "unknown host name in the request; expected localhost or an address")
+			return
+		}
+		if !s.access.Load().allowsProxies && isProxied(r) {
+			s.metrics.refused.Of("host").Inc()
+			refuse(w, http.StatusForbidden, protocol.Forbidden, proxyRefusal)
 			return
 		}
 		next.ServeHTTP(w, r)

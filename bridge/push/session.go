@@ -80,6 +80,7 @@ type session struct {
 
 	credential concurrent.Pointer[credential]       // nil until a token was shown
 	origin     string                               // the configured origin that admitted it, if any
+	isProxied  bool                                 // its request had the headers of a proxy
 	revoked    concurrent.Pointer[protocol.Problem] // why SetAccess closed it
 }
 

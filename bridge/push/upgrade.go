@@ -78,6 +78,7 @@ func (s *Server) webSocket(dialect clientapi.Dialect) http.Handler {
 			session.credential.Store(&shown)
 		}
 		session.place, session.origin = conn, origin
+		session.isProxied = isProxied(r)
 		s.add(session)
 		session.checkAccess() // SetAccess may have run during the handshake
 		// The request ends here: what it holds would cost more than the session.

@@ -49,7 +49,7 @@ func (p *Pair) listen(ctx context.Context) error {
 // accepted serves a connection that the other side has made. Side A makes them;
 // one that B makes only asks whether A lives.
 func (p *Pair) accepted(ctx context.Context, conn net.Conn, r *bufio.Reader, which standby.Line) {
-	l, err := p.greet(conn, r, which)
+	l, err := p.greet(ctx, conn, r, which, false)
 	if which == standby.Inner && errors.Is(err, errMisfit) && p.misfit.Swap(err.Error()) != err.Error() {
 		p.log.Warn("the other side is refused", "error", err)
 	}
@@ -127,7 +127,7 @@ func (p *Pair) dial(ctx context.Context, which standby.Line) (*line, error) {
 	}
 	if err == nil {
 		var l *line
-		if l, err = p.greet(conn, r, which); err == nil {
+		if l, err = p.greet(ctx, conn, r, which, true); err == nil {
 			return l, nil
 		}
 	}

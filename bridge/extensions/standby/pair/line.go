@@ -22,12 +22,13 @@ import (
 type line struct {
 	pair  *Pair
 	which standby.Line
-	conn  net.Conn
-	r     *bufio.Reader
+	conn  net.Conn      // beneath encryption
+	r     *bufio.Reader // above it
 	out   queue
 
-	sealing, checking *seals     // nil on the inner line
-	order             sync.Mutex // frames go in that of their seals
+	sealing, checking *seals      // nil on the inner line
+	encryption        *encryption // nil unless the inner line has TLS
+	order             sync.Mutex  // frames go in that of their seals or TLS records
 
 	pieces []api.Record // of a snapshot that is coming
 }
@@ -42,7 +43,7 @@ const (
 func (p *Pair) patience() time.Duration { return max(silentFor*p.cfg.Heartbeat, leastWait) }
 
 // greet says hello, hears the other side's, and makes a line of a connection.
-func (p *Pair) greet(conn net.Conn, r *bufio.Reader, which standby.Line) (*line, error) {
+func (p *Pair) greet(ctx context.Context, conn net.Conn, r *bufio.Reader, which standby.Line, dialed bool) (*line, error) {
 	_ = conn.SetDeadline(time.Now().Add(p.patience())) // a closed connection says so when read from
 	own := &hello{Protocol: protocol, Version: frame.Version, ID: string(p.cfg.ID), Side: p.cfg.Side.String()}
 	var err error
@@ -52,23 +53,26 @@ func (p *Pair) greet(conn net.Conn, r *bufio.Reader, which standby.Line) (*line,
 	key := p.pairKey()
 	if which == standby.Inner {
 		own.Key, own.Outer = key, p.cfg.OtherOuter
+		own.TLS = p.cfg.Transport != nil
 	} else if key == nil {
 		return nil, errors.New("the pair's key has not arrived over the replication link yet")
 	}
-	if _, err := conn.Write(own.frame()); err != nil {
-		return nil, err
-	}
-	h, err := readHello(r)
+	h, err := exchangeHellos(conn, r, own.public())
 	if err != nil {
 		return nil, err
 	}
-	if err := h.check(own); err != nil {
-		if which == standby.Inner && h.ID == own.ID { // on the outer line, any client could send this hello
+	mayBeOtherSide := which == standby.Inner && h.ID == own.ID // on the outer line, any client could send this hello
+	l := &line{pair: p, which: which, conn: conn, r: r}
+	err = h.check(own)
+	if err == nil && own.TLS {
+		h, err = l.secure(ctx, own, dialed)
+	}
+	if err != nil {
+		if mayBeOtherSide {
 			p.input(&standby.Incompatible{})
 		}
 		return nil, fmt.Errorf("%w: %w", errMisfit, err)
 	}
-	l := &line{pair: p, which: which, conn: conn, r: r}
 	l.out.init(maxWaiting)
 	l.out.try = writeNow(conn)
 	l.out.begin()
@@ -172,21 +176,28 @@ func (l *line) close() {
 	l.conn.Close()
 }
 
-// send has the other side be told something. A line on which that much waits is
-// none.
-func (l *line) send(kind byte, content []byte) {
+// send queues a frame for the other side, and reports whether it did. It closes a line whose queue is full.
+func (l *line) send(kind byte, content []byte) bool {
 	if content == nil {
-		return
+		return false
 	}
 	frame := appendFrame(make([]byte, 0, frameHead+len(content)+sealSize), kind, content)
-	if l.sealing != nil {
+	if l.sealing != nil || l.encryption != nil {
 		l.order.Lock()
 		defer l.order.Unlock()
+	}
+	var err error
+	switch {
+	case l.sealing != nil:
 		frame = append(frame, l.sealing.of(frame)...)
+	case l.encryption != nil:
+		frame, err = l.encryption.encrypt(frame)
 	}
-	if !l.out.put(frame) {
+	if err != nil || !l.out.put(frame) {
 		l.close()
+		return false
 	}
+	return true
 }
 
 // write writes what waits.
@@ -317,7 +328,8 @@ func (p *Pair) sendSnapshot(l *line, term standby.Term) error {
 		if err != nil {
 			return err
 		}
-		if !l.out.putBelow(maxAhead, appendFrame(nil, kindPiece, piece)) {
+		l.out.awaitBelow(maxAhead)
+		if !l.send(kindPiece, piece) {
 			return nil // the line has ended, and forgets it
 		}
 	}

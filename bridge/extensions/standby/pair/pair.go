@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"callboard/bridge/extensions/standby"
+	"callboard/bridge/link"
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/store"
 	"callboard/internal/clock"
@@ -45,6 +46,8 @@ type Config struct {
 	Metrics       *metric.Set    // gets callboard_standby_*; default: none
 	Clock         clock.Clock    // default: one that begins now
 	Logger        *slog.Logger   // default: discard
+	// Transport authenticates and encrypts the inner line; nil: it is plain. Its Dial is not used.
+	Transport link.Transport
 	// Witness calls the witness; nil: there is none. What is read and written are
 	// whole messages.
 	Witness func(ctx context.Context) (Messages, error)

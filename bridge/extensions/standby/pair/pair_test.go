@@ -152,7 +152,10 @@ func TestQueue(t *testing.T) {
 	}
 	q.put(make([]byte, 9))
 	done := make(chan bool)
-	go func() { done <- q.putBelow(5, []byte("b")) }()
+	go func() {
+		q.awaitBelow(5)
+		done <- q.put([]byte("b"))
+	}()
 	go func() { done <- q.take() != nil && q.take() == nil }()
 	q.end()
 	<-done

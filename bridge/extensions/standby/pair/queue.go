@@ -64,14 +64,14 @@ func (q *queue) put(b []byte) bool {
 	return true
 }
 
-// putBelow is put once less than limit bytes wait.
-func (q *queue) putBelow(limit int, b []byte) bool {
+// awaitBelow returns once at most limit bytes wait, or the queue has ended.
+func (q *queue) awaitBelow(limit int) {
 	for {
 		q.mu.Lock()
 		wait := q.open && q.bytes > limit
 		q.mu.Unlock()
 		if !wait {
-			return q.put(b)
+			return
 		}
 		<-q.room
 	}

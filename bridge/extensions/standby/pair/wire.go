@@ -43,6 +43,7 @@ type hello struct {
 	ID       string `json:"id"`
 	Side     string `json:"side"`
 	Nonce    []byte `json:"nonce"`
+	TLS      bool   `json:"tls,omitempty"`   // the inner line continues with TLS, and a second hello has Key and Outer
 	Key      []byte `json:"key,omitempty"`   // of the pair, on the inner line
 	Outer    string `json:"outer,omitempty"` // where the sender reaches the other side on the outer line
 }
@@ -67,6 +68,8 @@ func (h *hello) check(own *hello) error {
 		return fmt.Errorf("it is a side of broker %.256q; expected %q", h.ID, own.ID)
 	case h.Side == own.Side:
 		return fmt.Errorf("both sides are %s; expected standby.side = \"A\" at one and \"B\" at the other", h.Side)
+	case h.TLS != own.TLS:
+		return errors.New("only one side authenticates the replication link; expected tls.client_ca at both")
 	case len(h.Nonce) < 16 || len(h.Nonce) > 64:
 		return errors.New("its hello has no nonce")
 	case h.Key != nil && len(h.Key) != keySize:
@@ -111,6 +114,23 @@ func readHello(r *bufio.Reader) (*hello, error) {
 		return nil, errors.New("it did not send hello")
 	}
 	return h, nil
+}
+
+// exchangeHellos sends own, and returns the other side's hello unchecked.
+func exchangeHellos(w io.Writer, r *bufio.Reader, own *hello) (*hello, error) {
+	if _, err := w.Write(own.frame()); err != nil {
+		return nil, err
+	}
+	return readHello(r)
+}
+
+// public returns the hello that may be sent before TLS.
+func (h hello) public() *hello {
+	if h.TLS {
+		h.Key = nil
+		h.Outer = ""
+	}
+	return &h
 }
 
 func (h *hello) frame() []byte {

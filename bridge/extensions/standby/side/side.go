@@ -93,6 +93,9 @@ func (s *side) build() error {
 		Inner: inner, OtherInner: c.Inner[1], OtherOuter: c.Outer, OuterTLS: s.hasTLS(), Heartbeat: seconds(c.Heartbeat), TakeOverAfter: seconds(c.TakeOverAfter),
 		Dial: s.env.Dial, Reference: c.Reference, Role: s, OnHolds: s.courier.deliver, Metrics: s.env.Metrics, Clock: s.env.Clock, Logger: s.log,
 	}
+	if s.env.Config.Authenticates(config.Brokers) {
+		p.Transport = s.env.Transport
+	}
 	if c.Witness != "" {
 		if p.Witness, err = s.witness(c.Witness); err != nil {
 			return errors.Join(err, inner.Close())
@@ -124,6 +127,9 @@ func (s *side) AddRoutes(server *push.Config) {
 	server.Actions["standby/switch"] = func(context.Context, []byte) (any, error) { return nil, s.switchOver() }
 	server.Actions["standby/take-over"] = func(context.Context, []byte) (any, error) { return nil, s.pair.Lose() }
 }
+
+// DropUntrusted implements extensions.Linked.
+func (s *side) DropUntrusted(t *link.TLS) { s.pair.DropUntrusted(t) }
 
 // ClientArrived implements gate.Pair.
 func (s *side) ClientArrived() { s.pair.OuterLives() }

@@ -115,7 +115,7 @@ record = { before = 1, after = 0.5 }
 		t.Errorf("a foreign origin gets %d, want 403", status)
 	}
 	b.Shows("/clips/"+names["near r1"]+"/a/api/robots", `^200 OK\n.*"r0".*"r1".*"r2"`, true)
-	c := b.Dial(viewer+"ws", http.Header{"Authorization": {"Bearer one"}})
+	c := b.Dial(viewer+"ws", http.Header{"Authorization": {"Bearer one"}, "X-Real-Ip": {"192.0.2.1"}}) // the viewer has no tokens, but works behind a proxy
 	c.Send(`{"op":"hello"}`)
 	c.Await(1, `"broker":"clip"`)
 	c.Send(`{"op":"subscribe","id":"s","condition":"position.x > -999","initial":true}`)

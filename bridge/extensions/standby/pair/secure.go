@@ -1,0 +1,97 @@
+package pair
+
+import (
+	"bufio"
+	"context"
+	"net"
+	"sync"
+
+	"callboard/bridge/extensions/standby"
+	"callboard/bridge/link"
+)
+
+// secure starts TLS on the inner line, and checks that the other side is at its far end.
+// It then exchanges the hellos again, so that own's key is encrypted and the answer is authentic.
+func (l *line) secure(ctx context.Context, own *hello, dialed bool) (*hello, error) {
+	c := l.pair.cfg
+	socket := &recordSocket{Conn: l.conn, reader: l.r}
+	conn, err := c.Transport.Secure(ctx, socket, dialed)
+	if err != nil {
+		return nil, err
+	}
+	other := link.Neighbour{ID: c.ID, Address: c.OtherInner, Others: []string{c.OtherOuter}}
+	if err := c.Transport.Verify(conn, other); err != nil {
+		return nil, err
+	}
+	l.r = bufio.NewReaderSize(conn, readChunk)
+	h, err := exchangeHellos(conn, l.r, own)
+	if err != nil {
+		return nil, err
+	}
+	if err := h.check(own); err != nil {
+		return nil, err
+	}
+	socket.startCollecting()
+	l.encryption = &encryption{conn: conn, socket: socket}
+	return h, nil
+}
+
+// DropUntrusted closes the inner line if t does not accept the other side's certificate.
+func (p *Pair) DropUntrusted(t *link.TLS) {
+	l := p.lines[standby.Inner].Load()
+	if l == nil || l.encryption == nil {
+		return
+	}
+	if err := t.CheckTrust(l.encryption.conn); err != nil {
+		p.log.Warn("the other side is refused", "error", err)
+		l.close()
+	}
+}
+
+// encryption turns frames into TLS records without blocking. The line then writes them as it
+// does plain frames: at once, on the sender's thread (H8).
+type encryption struct {
+	conn   net.Conn // TLS over socket
+	socket *recordSocket
+}
+
+func (e *encryption) encrypt(frame []byte) ([]byte, error) {
+	_, err := e.conn.Write(frame)
+	return e.socket.takeRecords(), err
+}
+
+// recordSocket is the connection beneath TLS. After the handshake, it collects what TLS writes.
+type recordSocket struct {
+	net.Conn
+	reader *bufio.Reader // of Conn; it may have read past the plain hello
+
+	mu           sync.Mutex // TLS also writes while it reads, such as alerts
+	isCollecting bool
+	records      []byte
+}
+
+func (s *recordSocket) Read(b []byte) (int, error) { return s.reader.Read(b) }
+
+func (s *recordSocket) Write(b []byte) (int, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !s.isCollecting {
+		return s.Conn.Write(b)
+	}
+	s.records = append(s.records, b...)
+	return len(b), nil
+}
+
+func (s *recordSocket) startCollecting() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.isCollecting = true
+}
+
+func (s *recordSocket) takeRecords() []byte {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	records := s.records
+	s.records = nil
+	return records
+}
