@@ -1,11 +1,12 @@
-"""Tests which connections use a proxy."""
+"""Tests where connections go: through a proxy, and never after a redirect."""
 
 import asyncio
 import os
 import unittest
 from unittest.mock import patch
 
-from websockets.asyncio.server import serve
+from websockets.asyncio.server import ServerConnection, serve
+from websockets.http11 import Request, Response
 
 from callboard import CallboardError
 from callboard.connection import _is_local, dial
@@ -45,6 +46,28 @@ class Proxy(unittest.IsolatedAsyncioTestCase):
             self.assertTrue(_is_local(f"wss://{host}:8800/ws"), host)
         for host in "lab", "notlocalhost", "localhost.example", "127.0.0.1.example", "192.0.2.1", "[2001:db8::1]":
             self.assertFalse(_is_local(f"wss://{host}:8800/ws"), host)
+
+
+class Redirect(unittest.IsolatedAsyncioTestCase):
+    async def test_is_not_followed(self) -> None:
+        paths: list[str] = []
+
+        def redirect(socket: ServerConnection, request: Request) -> Response | None:
+            paths.append(request.path)
+            if request.path == "/other":
+                return None
+            response = socket.respond(307, "")
+            response.headers["Location"] = location
+            return response
+
+        def listen() -> serve:
+            return serve(lambda socket: socket.wait_closed(), "127.0.0.1", 0, subprotocols=["callboard.v1"], process_request=redirect)
+
+        async with listen() as first, listen() as second:
+            for location in "/other", f"ws://127.0.0.1:{second.sockets[0].getsockname()[1]}/other":
+                with self.assertRaisesRegex(CallboardError, "HTTP 307"):
+                    await connect(f"ws://127.0.0.1:{first.sockets[0].getsockname()[1]}/ws")
+        self.assertEqual(paths, ["/ws", "/ws"])
 
 
 if __name__ == "__main__":

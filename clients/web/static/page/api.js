@@ -25,5 +25,5 @@ export function siteURL(path, site = currentSite) {
 export function api(path, options, site = currentSite) {
   const headers = new Headers(options?.headers);
   if (site?.token) headers.set("authorization", `bearer ${site.token}`);
-  return fetch(siteURL(`api/${path}`, site), { ...options, headers });
+  return fetch(siteURL(`api/${path}`, site), { ...options, headers, redirect: "error" }); // a redirect would take the token along
 }
