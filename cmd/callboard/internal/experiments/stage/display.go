@@ -5,9 +5,12 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"regexp"
 	"runtime"
 	"time"
+
+	"callboard/internal/tempdir"
 )
 
 // displayWait is how long Xvfb may take to start.
@@ -22,6 +25,9 @@ type display struct {
 	process *process // nil until it has started
 	name    string   // for DISPLAY; empty if the system needs none
 	exists  bool
+
+	authority    string       // the path of Xvfb's Xauthority file
+	removeFolder func() error // of that file; nil if there is none
 }
 
 // findDisplay prefers a virtual display to the user's own.
@@ -43,9 +49,12 @@ func (d *display) start(ctx context.Context) error {
 	if !d.isVirtual() {
 		return nil
 	}
+	if err := d.createAuthority(); err != nil {
+		return fmt.Errorf("creating the authority file of the virtual display: %w", err)
+	}
 	number := make(chan string, 1)
 	// Without -noreset, it refuses connections for a moment after its last window has closed.
-	line := []string{d.program, "-displayfd", "1", "-screen", "0", "1024x768x24", "-nolisten", "tcp", "-noreset"}
+	line := []string{d.program, "-displayfd", "1", "-screen", "0", "1024x768x24", "-nolisten", "tcp", "-noreset", "-auth", d.authority}
 	d.process = startProcess(line, "", nil, func(output string) {
 		if match := displayNumber.FindStringSubmatch(output); match != nil {
 			select {
@@ -67,8 +76,37 @@ func (d *display) start(ctx context.Context) error {
 	}
 }
 
+// createAuthority makes the file without which Xvfb would accept every local user.
+func (d *display) createAuthority() error {
+	folder, remove, err := tempdir.Make("", "display")
+	if err != nil {
+		return err
+	}
+	d.removeFolder = remove
+	if d.authority, err = filepath.Abs(filepath.Join(folder, "Xauthority")); err != nil {
+		return err
+	}
+	return writeAuthority(d.authority)
+}
+
+// environment returns the environment of a program that opens a window on the display.
+func (d *display) environment() []string {
+	env := os.Environ()
+	if d.name != "" {
+		env = append(env, "DISPLAY="+d.name)
+	}
+	if d.authority != "" {
+		env = append(env, "XAUTHORITY="+d.authority)
+	}
+	return env
+}
+
 func (d *display) stop() {
 	if d.process != nil {
 		d.process.stop()
+	}
+	if d.removeFolder != nil {
+		_ = d.removeFolder() // a later run removes what is left
+		d.removeFolder = nil
 	}
 }

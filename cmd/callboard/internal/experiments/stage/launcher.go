@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
@@ -95,11 +94,7 @@ func (l *Launcher) start(w *World) error {
 		return fmt.Errorf("copying %s: %w", w.config.Layout.file.Name, err)
 	}
 	w.originals = originalNames(source, w.config.Layout.file.Name, cfg, ports)
-	env := os.Environ()
-	if l.display.name != "" {
-		env = append(env, "DISPLAY="+l.display.name)
-	}
-	w.process = startProcess(append(slices.Clone(l.command), cfg), source.Folder(), env, func(output string) {
+	w.process = startProcess(append(slices.Clone(l.command), cfg), source.Folder(), l.display.environment(), func(output string) {
 		if strings.Contains(output, seededOutput) {
 			w.seeded()
 		}
