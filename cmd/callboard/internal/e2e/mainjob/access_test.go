@@ -15,7 +15,7 @@ import (
 	"callboard/internal/testing/rig"
 )
 
-// tlsPair makes the configurations of the pair "b". It names hosts that no certificate has.
+// tlsPair makes the configurations of the pair "b". Its hosts are in no certificate, so only the ID counts.
 type tlsPair struct {
 	*commandtest.ReloadRig
 	listen, inner [2]string
@@ -58,7 +58,10 @@ func TestPairAndWitnessUseTLS(t *testing.T) {
 		if !strings.HasPrefix(sides[0].Get("/readyz"), "200") {
 			active = 1
 		}
-		sides[active].Client("").Request("before", "q", "accepted")
+		requester := sides[active].Client("")
+		requester.Request("before", "q", "accepted")
+		requester.Send(`{"op":"request","id":"large","queue":"q","body":%q,"ttl":300}`, strings.Repeat("x", 100<<10)) // several TLS records
+		requester.Await(1, `"id":"large".*accepted`)
 
 		p.Must(sides[active].Process.Signal(os.Kill))
 		successor := sides[1-active]
@@ -67,6 +70,7 @@ func TestPairAndWitnessUseTLS(t *testing.T) {
 		worker.Send(`{"op":"serve","id":"w","queue":"q"}`)
 		worker.Finish("before")
 
+		p.listen[active] = p.Address() // and so an empty data directory, which needs a snapshot
 		returned := p.Serve("b", p.listen[active], configuration(active))
 		returned.Shows("/api/standby", `"in_step":true`, true)
 		p.WriteFile("ca", witnessCertificate)
