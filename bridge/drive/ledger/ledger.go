@@ -87,7 +87,7 @@ type Ledger struct {
 func New(c Config) *Ledger {
 	return &Ledger{
 		config: c,
-		stops:  stopBook{due: map[Robot][]Stop{}, missing: map[Robot][]joined.Borrowed{}, warned: map[Stop]bool{}},
+		stops:  stopBook{due: map[Robot][]Stop{}, debtors: map[Stop]int{}, missing: map[Robot][]joined.Borrowed{}, warned: map[Stop]bool{}},
 		holds:  holdBook{servers: map[string]*serverHolds{}, warned: map[Place]bool{}},
 	}
 }

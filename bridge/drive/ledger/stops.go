@@ -13,6 +13,7 @@ import (
 // stopBook tracks which robot must send each owed stop. The ledger's lock guards it.
 type stopBook struct {
 	due     map[Robot][]Stop            // has every robot that assignStops has seen
+	debtors map[Stop]int                // how many robots have the stop in due
 	missing map[Robot][]joined.Borrowed // devices that can move, and that the latest connection lacked
 	warned  map[Stop]bool
 }
@@ -21,8 +22,23 @@ func (b *stopBook) add(r Robot, stops ...Stop) {
 	for _, s := range stops {
 		if !slices.Contains(b.due[r], s) {
 			b.due[r] = append(b.due[r], s)
+			b.debtors[s]++
 		}
 	}
+}
+
+// remove takes the stops that match from a robot.
+func (b *stopBook) remove(r Robot, matches func(Stop) bool) {
+	b.due[r] = slices.DeleteFunc(b.due[r], func(s Stop) bool {
+		if !matches(s) {
+			return false
+		}
+		b.debtors[s]--
+		if b.debtors[s] == 0 {
+			delete(b.debtors, s)
+		}
+		return true
+	})
 }
 
 // waits reports whether a stop may be for a device that the robot's connection lacks.
@@ -42,17 +58,7 @@ func (b *stopBook) waiting(r Robot) []Stop {
 // settled returns the stops that may be cleared once a robot has stopped. If robots
 // share a stop, the last one clears it.
 func (b *stopBook) settled(r Robot) []Stop {
-	b.due[r] = slices.DeleteFunc(b.due[r], func(s Stop) bool {
-		if b.waits(r, s) {
-			return false
-		}
-		for other, stops := range b.due {
-			if other != r && slices.Contains(stops, s) {
-				return true
-			}
-		}
-		return false
-	})
+	b.remove(r, func(s Stop) bool { return b.debtors[s] > 1 && !b.waits(r, s) })
 	return slices.DeleteFunc(slices.Clone(b.due[r]), func(s Stop) bool { return b.waits(r, s) })
 }
 
@@ -64,16 +70,17 @@ func (b *stopBook) retire(ended []Legacy) (left []Stop) {
 		} else {
 			left = append(left, b.waiting(legacy.Robot)...)
 		}
+		b.remove(legacy.Robot, func(Stop) bool { return true })
 		delete(b.due, legacy.Robot)
 		delete(b.missing, legacy.Robot)
 	}
 	return left
 }
 
-// OweStops records a stop for each of the robot's devices that can move. listed are the devices
-// of its server; with none, the stop is owed to the robot as a whole.
-func (l *Ledger) OweStops(ctx context.Context, r Robot, listed []player.Addr) error {
-	stops := stopsOf(r, listed)
+// OweStops records a stop for each of the robot's devices that can move. With none, the stop is
+// owed to the robot as a whole.
+func (l *Ledger) OweStops(ctx context.Context, r Robot, movable []player.Addr) error {
+	stops := stopsOf(r, movable)
 	l.mu.Lock()
 	l.stops.add(r, stops...)
 	l.mu.Unlock()
@@ -109,7 +116,7 @@ func (l *Ledger) ClearStops(ctx context.Context, r Robot) error {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.stops.due[r] = slices.DeleteFunc(l.stops.due[r], func(s Stop) bool { return slices.Contains(stops, s) })
+	l.stops.remove(r, func(s Stop) bool { return slices.Contains(stops, s) })
 	return nil
 }
 
@@ -120,14 +127,9 @@ func (l *Ledger) recordStops(ctx context.Context, r Robot, stops []Stop, set boo
 	return l.config.Stops.Record(ctx, r.name(), stops, set)
 }
 
-func stopsOf(r Robot, listed []player.Addr) (stops []Stop) {
-	for _, a := range listed {
-		if !layout.Movable(a.Interf) {
-			continue
-		}
-		if index, ok := r.Server.Layout.Stopper(a); ok && index == r.Index {
-			stops = append(stops, Stop{Robot: r.name(), Address: r.Server.Address, Device: a.String()})
-		}
+func stopsOf(r Robot, movable []player.Addr) (stops []Stop) {
+	for _, a := range movable {
+		stops = append(stops, Stop{Robot: r.name(), Address: r.Server.Address, Device: a.String()})
 	}
 	if len(stops) == 0 {
 		return []Stop{{Robot: r.name(), Address: r.Server.Address}}

@@ -33,6 +33,9 @@ func (p *Pilot) NoteDevice(d client.Device) bool {
 // Connected reports a new connection, with the devices that the pilot stops. A read-only
 // Drive stays disconnected, so it sends no stop and confirms none.
 func (p *Pilot) Connected(devices []player.Addr, simulated bool) {
+	p.mu.Lock()
+	p.movable = devices
+	p.mu.Unlock()
 	if p.drive != nil {
 		if !p.drive.ReadOnly() {
 			p.update(func(m *motion.Machine) { m.Connected([]player.Addr{driveDevice}) })

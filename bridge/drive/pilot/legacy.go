@@ -51,8 +51,10 @@ func (p *Pilot) record(ctx context.Context, owed bool, deferred []player.Addr) {
 	defer cancel()
 	var err error
 	if owed {
-		listed, _ := p.server.Connection.Devices() // none, if the connection has just ended
-		err = p.config.Ledger.OweStops(ctx, p.config.Account, slices.Concat(listed, deferred))
+		p.mu.Lock()
+		devices := slices.Concat(p.movable, deferred)
+		p.mu.Unlock()
+		err = p.config.Ledger.OweStops(ctx, p.config.Account, devices)
 	} else {
 		err = p.config.Ledger.ClearStops(ctx, p.config.Account)
 	}

@@ -62,6 +62,7 @@ type Pilot struct {
 
 	mu        sync.Mutex
 	machine   motion.Machine
+	movable   []player.Addr // the robot's devices that can move, on the latest connection
 	ended     bool
 	named     int           // commands that have no reply yet
 	forwarded int           // size of the forwarded messages in the queue
