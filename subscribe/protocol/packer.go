@@ -1,6 +1,7 @@
 package protocol
 
 import (
+	"bytes"
 	"encoding/binary"
 	"math"
 	"slices"
@@ -126,10 +127,23 @@ func Unpack(object []byte) []byte {
 	return Seal(appendUnpacked(nil, object, true))
 }
 
+// CheckPacked returns an error if an object has packed lists, but cannot be unpacked.
+func CheckPacked(object []byte) error {
+	hasLists := len(object) > 0 && object[0] == '{' && bytes.IndexByte(object, 0) >= 0 // unlike IsPacked, whatever its last byte
+	if !hasLists {
+		return nil
+	}
+	_, err := decodePacked(object, soleOwner)
+	return err
+}
+
+// soleOwner returns the owners of a packed object's lists.
+func soleOwner(text []byte) []span { return []span{OwnerReading: wholeText(text)} }
+
 // appendUnpacked appends a packed object as JSON, or as text for Seal.
 func appendUnpacked(dst, object []byte, words bool) []byte {
-	f, err := decodePacked(object, func(text []byte) []span { return []span{OwnerReading: wholeText(text)} })
-	if err != nil { // no broker sends such
+	f, err := decodePacked(object, soleOwner)
+	if err != nil { // links refuse such an object
 		return append(dst, "null"...)
 	}
 	const float32Digits = 5 // characters for each byte of a float32

@@ -70,6 +70,7 @@ func cases() map[string][]api.Message {
 	}
 	return map[string][]api.Message{
 		"notify/keys=1":   {notify(1, 1000)},
+		"notify/packed":   {&api.NotifyMessage{Reading: &api.Reading{JSON: packedScan()}, Hits: notify(1, 1000).Hits}},
 		"notify/keys=100": {notify(100, 1000)},
 		"move/keys=50":    move(50),
 		"refresh/keys=50": refreshes(50),

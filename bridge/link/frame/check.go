@@ -2,6 +2,7 @@ package frame
 
 import (
 	"callboard/bridge/overlay/api"
+	"callboard/subscribe/protocol"
 )
 
 // check refuses messages that lack what the overlay takes for granted.
@@ -11,17 +12,40 @@ func (d *Decoder) check(m api.Message) {
 		if m.Reading == nil {
 			d.fail("a notification without a reading")
 		}
+		for i := range m.Hits {
+			d.checkValues(m.Hits[i].Names)
+		}
 	case *api.ReplayMessage:
 		for i := range m.Items {
 			d.checkItem(&m.Items[i])
 		}
 	case *api.KeptMessage:
-		if m.Replay != nil && !isOneNotification(m.Replay.Items) {
-			d.fail("a kept reading for a replay that is not one notification")
-		}
+		d.checkKept(m)
 	case *api.RoutedMessage:
-		if s, is := m.Body.(*api.Salvaged); is {
-			d.checkItem(&s.Item)
+		d.checkRouted(m)
+	}
+}
+
+func (d *Decoder) checkKept(m *api.KeptMessage) {
+	for i := range m.Hits {
+		d.checkValues(m.Hits[i].Names)
+	}
+	switch {
+	case m.Replay == nil:
+	case isOneNotification(m.Replay.Items):
+		d.checkValues(m.Replay.Items[0].Names)
+	default:
+		d.fail("a kept reading for a replay that is not one notification")
+	}
+}
+
+func (d *Decoder) checkRouted(m *api.RoutedMessage) {
+	switch body := m.Body.(type) {
+	case *api.Salvaged:
+		d.checkItem(&body.Item)
+	case *api.Recalled:
+		for i := range body.States {
+			d.checkObject(body.States[i].Values)
 		}
 	}
 }
@@ -36,6 +60,20 @@ func (d *Decoder) checkItem(item *api.Item) {
 		d.fail("a notification without a reading")
 	case item.Kind == api.ItemNotification && item.From != item.To:
 		d.fail("a notification for the numbers %d to %d", item.From, item.To)
+	}
+	d.checkValues(item.Names)
+}
+
+func (d *Decoder) checkValues(names []protocol.Matched) {
+	for i := range names {
+		d.checkObject(names[i].Values)
+	}
+}
+
+// checkObject refuses a reading or selected values that an edge could not unpack for its clients.
+func (d *Decoder) checkObject(object []byte) {
+	if err := protocol.CheckPacked(object); err != nil {
+		d.fail("a malformed packed object: %v", err)
 	}
 }
 

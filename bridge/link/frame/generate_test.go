@@ -7,6 +7,7 @@ import (
 	"pgregory.net/rapid"
 
 	"callboard/bridge/overlay/api"
+	"callboard/subscribe/protocol"
 )
 
 func sameFloat(a, b float64) bool { return math.Float64bits(a) == math.Float64bits(b) }
@@ -120,6 +121,9 @@ func (g *generator) value(v reflect.Value) {
 		v.Set(reflect.MakeSlice(v.Type(), n, n))
 		for i := range n {
 			g.value(v.Index(i))
+		}
+		if v.Type().Elem().Kind() == reflect.Uint8 && protocol.CheckPacked(v.Bytes()) != nil {
+			v.SetBytes(packedScan())
 		}
 	case reflect.Map:
 		if n := g.pick(4, "entries") - 1; n >= 0 {

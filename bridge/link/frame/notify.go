@@ -99,6 +99,7 @@ func (d *Decoder) readingFields() *api.Reading {
 	r.Index = int(d.int(bits.UintSize))
 	r.Time = d.float()
 	r.JSON = d.bytes()
+	d.checkObject(r.JSON)
 	r.Messages = d.bytes()
 	r.Arrived = api.Instant(d.int(64))
 	r.Turn = api.Turn(d.uint(math.MaxUint64))
