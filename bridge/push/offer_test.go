@@ -1,6 +1,8 @@
 package push
 
 import (
+	"io"
+	"net"
 	"net/http"
 	"strings"
 	"testing"
@@ -113,4 +115,51 @@ func TestTextThatIsNotUTF8(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.closed(websocket.CloseInvalidFramePayloadData)
+}
+
+// remoteListener gives its connections the address of another machine.
+type remoteListener struct{ net.Listener }
+
+type remoteConn struct{ net.Conn }
+
+func (l remoteListener) Accept() (net.Conn, error) {
+	conn, err := l.Listener.Accept()
+	return remoteConn{conn}, err
+}
+
+func (remoteConn) RemoteAddr() net.Addr { return &net.TCPAddr{IP: net.IPv4(192, 0, 2, 1), Port: 1} }
+
+func TestPackedFramesAreNotCompressedOnLoopback(t *testing.T) {
+	text := []byte(`{"text":"` + strings.Repeat("a", 8000) + `"}`)
+	scan := protocol.Pack([]byte(`{"ranges":[` + strings.Repeat("0.5,0.25,", 1000) + `1]}`))
+	for name, c := range map[string]struct {
+		reading                []byte
+		isRemote, isCompressed bool
+	}{
+		"scan on loopback":        {reading: scan},
+		"text on loopback":        {reading: text, isCompressed: true},
+		"scan to another machine": {reading: scan, isRemote: true, isCompressed: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			listener, err := net.Listen("tcp", "127.0.0.1:0")
+			if err != nil {
+				t.Fatal(err)
+			}
+			if c.isRemote {
+				listener = remoteListener{listener}
+			}
+			s := start(t, Config{Listener: listener})
+			client := s.dial(t, &websocket.Dialer{EnableCompression: true, Subprotocols: []string{protocol.SubprotocolPacked}}, nil)
+			client.send(`{"op":"hello"}`)
+			client.expect(welcome)
+			s.broker.out(1).Notify(protocol.Notify{Source: "b1", Seq: 1, Reading: c.reading}, time.Time{})
+			var head [1]byte
+			if _, err := io.ReadFull(client.NetConn(), head[:]); err != nil {
+				t.Fatal(err)
+			}
+			if isCompressed := head[0]&rsv1Bit != 0; isCompressed != c.isCompressed {
+				t.Errorf("the frame is compressed: %t; expected %t", isCompressed, c.isCompressed)
+			}
+		})
+	}
 }

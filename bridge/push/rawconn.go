@@ -45,14 +45,15 @@ const chunk = 16 << 10
 // dropped: the session sends its own, in order.
 type rawConn struct {
 	net.Conn
-	deflate   bool   // the handshake agreed on permessage-deflate
-	extension string // what else it says of that
-	secure    bool
-	socket    syscall.RawConn // beneath; nil if it is none
-	parks     bool            // its session can be parked
-	in        bufio.Reader    // what the WebSocket library reads through
-	frames    frameCheck
-	pacer     unsent.Pacer // belongs to whoever has the outbox's turn
+	deflate       bool   // the handshake agreed on permessage-deflate
+	extension     string // what else it says of that
+	isPackedPlain bool   // packed frames are not compressed even so
+	secure        bool
+	socket        syscall.RawConn // beneath; nil if it is none
+	parks         bool            // its session can be parked
+	in            bufio.Reader    // what the WebSocket library reads through
+	frames        frameCheck
+	pacer         unsent.Pacer // belongs to whoever has the outbox's turn
 
 	renew   func()       // sets the deadline before the socket is read; nil: it stays
 	late    func() bool  // reports whether a client has more time; nil: it has none

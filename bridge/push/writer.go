@@ -86,11 +86,14 @@ type scratch struct {
 	from    int       // where it begins in frames
 	shared  []byte    // of a large last message: comes behind frames, and then
 	tail    []byte
+
+	isPackedPlain bool // see rawConn
 }
 
 // begin makes it ready for what goes out on a connection.
 func (s *scratch) begin(c *rawConn, d *deflater) {
 	s.frames, s.deflate = s.frames[:0], nil
+	s.isPackedPlain = c.isPackedPlain
 	if c.deflate {
 		s.deflate = d
 	}
@@ -101,10 +104,16 @@ func (s *scratch) Begin(binary bool) []byte {
 	s.join()
 	s.binary, s.from = binary, len(s.frames)
 	s.frames = beginFrame(s.frames)
-	if s.deflate != nil {
+	if s.mayCompress() {
 		return s.payload[:0]
 	}
 	return s.frames
+}
+
+// mayCompress reports whether the message that has begun is compressed if it is long enough.
+func (s *scratch) mayCompress() bool {
+	staysPlain := s.binary && s.isPackedPlain // in that subprotocol, only packed frames are binary
+	return s.deflate != nil && !staysPlain
 }
 
 // op is the opcode of the message that has begun.
@@ -119,7 +128,7 @@ func (s *scratch) op() byte {
 func (s *scratch) End(payload []byte) {
 	first := s.op()
 	switch {
-	case s.deflate == nil:
+	case !s.mayCompress():
 		s.frames = payload
 	case len(payload) >= deflateLeast:
 		first |= rsv1Bit
@@ -132,7 +141,7 @@ func (s *scratch) End(payload []byte) {
 
 // EndWith implements clientapi.Messages.
 func (s *scratch) EndWith(payload, shared, tail []byte) {
-	if len(shared) < flushAt || s.deflate != nil {
+	if len(shared) < flushAt || s.mayCompress() {
 		s.End(append(append(payload, shared...), tail...))
 		return
 	}
