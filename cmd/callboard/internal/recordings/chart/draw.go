@@ -75,7 +75,7 @@ func px(n float64) vg.Length { return vg.Length(n) * vg.Inch / 96 }
 // newCanvas returns an empty picture in PNG, or in SVG.
 func newCanvas(width, height vg.Length, svg bool) vg.CanvasWriterTo {
 	if svg {
-		return vgsvg.New(width, height)
+		return vectorCanvas{vgsvg.New(width, height)}
 	}
 	return rasterCanvas{vgimg.PngCanvas{Canvas: vgimg.NewWith(vgimg.UseWH(width, height), vgimg.UseDPI(96))}}
 }
