@@ -88,6 +88,16 @@ func TestManualRendering(t *testing.T) {
 	}
 }
 
+func TestNameThatIsNotUTF8IsNotFound(t *testing.T) {
+	for _, name := range []string{"/manual/docs/%ff.html", "/%ff", "/page/%c3.js"} {
+		answer := httptest.NewRecorder()
+		http.FileServerFS(FS()).ServeHTTP(answer, httptest.NewRequest(http.MethodGet, name, nil))
+		if answer.Code != http.StatusNotFound {
+			t.Errorf("%s: got the status %d, want 404", name, answer.Code)
+		}
+	}
+}
+
 func TestManualServesNothingElse(t *testing.T) {
 	for _, name := range []string{"", "docs", "docs/images", "docs/README.md", "docs/docs.go", "docs/../README.html", "clients/web/DESIGN.html"} {
 		if _, err := embeddedManual().Open("manual/" + name); !os.IsNotExist(err) {

@@ -35,6 +35,9 @@ type both [2]fs.FS
 
 // Open implements fs.FS.
 func (b both) Open(name string) (fs.File, error) {
+	if !fs.ValidPath(name) { // a file server would answer fs.ErrInvalid with status 500
+		return nil, &fs.PathError{Op: "open", Path: name, Err: fs.ErrNotExist}
+	}
 	f, err := b[0].Open(name)
 	if errors.Is(err, fs.ErrNotExist) {
 		return b[1].Open(name)
