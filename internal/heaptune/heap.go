@@ -29,7 +29,7 @@ const hugePageSettings = "/sys/kernel/mm/transparent_hugepage"
 // way, which are bounded, and for the heap's own order.
 func TuneCollector(limit int64) {
 	if os.Getenv("GOMEMLIMIT") == "" {
-		debug.SetMemoryLimit(limit + limit/8 + 32<<20)
+		(&softLimit{configured: limit + limit/8 + 32<<20}).adjust()
 	}
 	if os.Getenv("GOGC") == "" {
 		useHugePages(hugePageSettings, minGrowth)
