@@ -53,7 +53,7 @@ var (
 		gauge("waiting", "Notifications that are not acknowledged.", func(s *api.Stats) float64 { return float64(s.Waiting) }),
 		gauge("lost_unreported", "Notifications in gaps that wait for a slow, absent or unreachable client.", func(s *api.Stats) float64 { return float64(s.Unreported) }),
 		gauge("held_bytes", "Bytes of readings in all inboxes.", func(s *api.Stats) float64 { return float64(s.HeldBytes) }),
-		gauge("memory_bytes", "Memory of inboxes, sessions, sets, connections and published robots (approximate).", func(s *api.Stats) float64 { return float64(s.Memory) }),
+		gauge("memory_bytes", "Memory of inboxes, sessions, sets, states, connections and published robots (approximate).", func(s *api.Stats) float64 { return float64(s.Memory) }),
 		gauge("memory_limit_bytes", "Value of limits.memory.", func(s *api.Stats) float64 { return float64(s.MemoryLimit) }),
 		gauge("disk_bytes", "Bytes of client state in the store (approximate).", func(s *api.Stats) float64 { return float64(s.Disk) }),
 		gauge("disk_limit_bytes", "Value of limits.disk.", func(s *api.Stats) float64 { return float64(s.DiskLimit) }),

@@ -74,6 +74,7 @@ func check(t interface {
 func recount(b *Broker, readings int64) usage {
 	u := usage{Usage: buffer.Usage{Readings: readings}, sessions: int64(len(b.edge.sessions)), keys: int64(len(b.source.entries) + len(b.edge.far)), conns: int64(len(b.edge.conns))}
 	set := func(s *set) {
+		u.states += s.states
 		for _, sub := range s.subs {
 			u.count(sub.Subscription, 1)
 		}

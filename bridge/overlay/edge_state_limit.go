@@ -57,7 +57,7 @@ func (b *edge) tooManyStates() *protocol.Error {
 // unless that is nil. A change that adds no states is never refused.
 func (b *edge) statesFit(s *set, added *api.Subscription, old *sub) *protocol.Error {
 	fleet := b.knownRobots()
-	if added.Trigger != protocol.TriggerChange || (s.changes+1)*fleet.Size <= b.stateLimit() {
+	if added.Trigger != protocol.TriggerChange {
 		return nil
 	}
 	sel := b.selectors.Acquire(added)
@@ -66,16 +66,27 @@ func (b *edge) statesFit(s *set, added *api.Subscription, old *sub) *protocol.Er
 	if old != nil && toChanges(old) {
 		more -= old.selector.Count(fleet)
 	}
-	if more <= 0 || s.changeSelectors.Count(fleet)+more <= b.stateLimit() {
+	switch {
+	case more <= 0:
 		return nil
+	case (s.changes+1)*fleet.Size > b.stateLimit() && s.changeSelectors.Count(fleet)+more > b.stateLimit():
+		return b.tooManyStates()
+	case int64(more) > b.freeStates():
+		return b.noMemoryForStates()
 	}
-	return b.tooManyStates()
+	return nil
 }
 
 // limitStates returns the first subscriptions of a hello whose states fit, and refusals of the others.
-func (b *edge) limitStates(listed []*api.Subscription) (fitting []*api.Subscription, refused []protocol.Error) {
+// The session keeps the memory that its states already have.
+func (b *edge) limitStates(s *session, listed []*api.Subscription) (fitting []*api.Subscription, refused []protocol.Error) {
 	fleet := b.knownRobots()
-	if len(listed)*fleet.Size <= b.stateLimit() {
+	held := s.changeSelectors.Count(fleet)
+	if q, _ := b.source.home(api.Key{Client: s.client, Session: s.birth, Source: b.cfg.ID}); q != nil {
+		held = max(held, q.members.changeSelectors.Count(fleet)) // it comes from another edge
+	}
+	room := int64(held) + b.freeStates()
+	if most := len(listed) * fleet.Size; most <= b.stateLimit() && int64(most) <= room {
 		return listed, nil
 	}
 	var acquired []*selector.Selector // equal ones share their count
@@ -87,8 +98,13 @@ func (b *edge) limitStates(listed []*api.Subscription) (fitting []*api.Subscript
 			acquired = append(acquired, sel)
 			more = sel.Count(fleet)
 		}
+		var refusal *protocol.Error
 		if states+more > b.stateLimit() {
-			refusal := b.tooManyStates()
+			refusal = b.tooManyStates()
+		} else if int64(states+more) > room {
+			refusal = b.noMemoryForStates()
+		}
+		if refusal != nil {
 			refusal.ID = subscription.ID
 			refused = append(refused, *refusal)
 			continue

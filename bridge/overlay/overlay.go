@@ -70,6 +70,7 @@ func New(cfg api.Config) (*Broker, error) {
 		},
 		network: network.New(s.env()),
 	}
+	s.fleet = b.edge.knownRobots
 	b.source.own.users = 1 // for good
 	b.edge.rosters[cfg.ID] = &b.source.own
 	if cfg.Mode == api.ModeEvery {
@@ -241,5 +242,6 @@ func (b *Broker) passTime() {
 	}
 	b.source.forgetClaims()
 	b.source.forgetDeparted()
+	b.countStates()
 	b.tasks.Pass()
 }

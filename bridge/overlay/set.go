@@ -23,6 +23,8 @@ type set struct {
 	ends      uint64 // how many subscriptions have ended: names in items are looked through again
 
 	changeSelectors selector.Set // of the subscriptions with the trigger change
+	states          int64        // that it counts as in usage.states
+	countedFleet    int          // Fleet.Size when states was counted; -1 if the set has changed since
 }
 
 // whole returns a set as a message carries it.
@@ -198,6 +200,7 @@ func (b *step) putSub(s *set, subscription *api.Subscription, hash api.Hash, rev
 	if toChanges(added) {
 		s.changes++
 		s.changeSelectors.Add(added.selector, 1)
+		b.adjustStates(s, added.selector.Count(b.fleet()))
 	}
 	if added.Compares {
 		s.comparing++
@@ -207,6 +210,7 @@ func (b *step) putSub(s *set, subscription *api.Subscription, hash api.Hash, rev
 
 // freeSet lets go of a set.
 func (b *step) freeSet(s *set) {
+	b.setStates(s, 0)
 	for _, sub := range s.subs { // order decides nothing: they are counted only
 		b.selectors.Release(sub.selector)
 		b.usage.count(sub.Subscription, -1)
@@ -239,6 +243,7 @@ func (b *step) takeSub(s *set, old *sub) {
 	if toChanges(old) {
 		s.changes--
 		s.changeSelectors.Add(old.selector, -1)
+		b.adjustStates(s, -old.selector.Count(b.fleet()))
 	}
 	if old.Compares {
 		s.comparing--

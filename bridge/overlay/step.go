@@ -22,6 +22,7 @@ type step struct {
 	lastHandle api.Handle
 	lastWord   string // of the newest sequence; the next shares its bytes if it can
 	selectors  selector.Pool
+	fleet      func() selector.Fleet // returns the robots that states are counted for
 	usage      usage
 	stats      api.Stats
 	crowd      crowd

@@ -21,6 +21,7 @@ type usage struct {
 	sessions int64
 	keys     int64 // of the local registry, and inboxes of other brokers' keys
 	conns    int64
+	states   int64 // of all sets; see countStates
 
 	published int64 // bytes; see CountPublishing
 }
@@ -33,6 +34,7 @@ const (
 	nameMemory         = 24 // beside its text
 	sessionMemory      = 2048
 	keyMemory          = 2048
+	stateMemory        = 512      // in the table, the belief, the matcher and the store's index
 	connMemory         = 16 << 10 // over TLS; half of it without
 
 	itemDisk         = 16
@@ -68,7 +70,7 @@ func (u *usage) fixed() int64 {
 
 // memory is what the broker keeps, about, in bytes of memory.
 func (u *usage) memory() int64 {
-	return u.Readings + u.early + itemMemory*u.Items + u.Own + u.published + u.fixed()
+	return u.Readings + u.early + itemMemory*u.Items + u.Own + u.published + u.fixed() + stateMemory*u.states
 }
 
 // disk is the same in bytes of the store's files. What is not stored (clients
@@ -85,8 +87,8 @@ func (b *step) tooMuch(l api.Limit, message string) *protocol.Error {
 }
 
 // hasRoomFor returns why there is no room for more sessions and subscriptions,
-// nil if there is. They take at most half of the memory, so that inboxes have the
-// other. What takes no more than is there already is never refused.
+// nil if there is. They take at most half of the memory, so that states and inboxes
+// have the other. What takes no more than is there already is never refused.
 func (b *step) hasRoomFor(more usage) *protocol.Error {
 	if more.fixed() <= 0 || b.usage.fixed()+more.fixed() <= b.cfg.Memory/2 {
 		return nil
@@ -103,10 +105,11 @@ func (b *step) setFits(size int) *protocol.Error {
 }
 
 // over returns the limit that is exceeded by more than keeping so many bytes
-// free leaves.
+// free leaves. States beyond their share do not count: they would empty every inbox for good.
 func (b *step) over(free int64) (api.Limit, bool) {
+	excess := stateMemory * max(0, b.usage.states-b.stateCapacity())
 	switch {
-	case b.usage.memory() > b.cfg.Memory-free:
+	case b.usage.memory()-excess > b.cfg.Memory-free:
 		return api.LimitMemory, true
 	case b.usage.disk() > b.cfg.Disk-free:
 		return api.LimitDisk, true

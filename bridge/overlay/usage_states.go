@@ -1,0 +1,55 @@
+package overlay
+
+import (
+	"fmt"
+
+	"callboard/bridge/overlay/api"
+	"callboard/subscribe/protocol"
+)
+
+// A change subscription counts as one state for each known robot that it selects, from the moment
+// that it is accepted. States have a share of their own, so that they never keep out a client without any.
+
+// stateShare divides Config.Memory.
+const stateShare = 4
+
+// stateCapacity returns how many states fit into their share of the memory.
+func (b *step) stateCapacity() int64 { return b.cfg.Memory / stateShare / stateMemory }
+
+// freeStates returns how many more states fit. A store, new robots and other edges can exceed the capacity.
+func (b *step) freeStates() int64 { return max(0, b.stateCapacity()-b.usage.states) }
+
+func (b *step) noMemoryForStates() *protocol.Error {
+	return b.tooMuch(api.LimitMemory, fmt.Sprintf("this broker has memory for %d states, one for each change subscription and robot, and its clients have %d; "+
+		"select fewer robots, unsubscribe, attach to another broker, or raise limits.memory", b.stateCapacity(), b.usage.states))
+}
+
+func (b *step) setStates(s *set, states int64) {
+	b.usage.states += states - s.states
+	s.states = states
+}
+
+// adjustStates follows a change of a set, until countStates counts it again.
+func (b *step) adjustStates(s *set, delta int) {
+	b.setStates(s, max(0, s.states+int64(delta)))
+	s.countedFleet = -1
+}
+
+// countStates counts the states of each set that has changed, or whose fleet has.
+func (b *Broker) countStates() {
+	fleet := b.fleet()
+	count := func(s *set, mostRobots int) {
+		if s.countedFleet != fleet.Size {
+			s.countedFleet = fleet.Size
+			b.setStates(s, int64(min(s.changeSelectors.Count(fleet), s.changes*mostRobots)))
+		}
+	}
+	for _, s := range b.edge.order {
+		count(s.set, fleet.Size)
+	}
+	for _, e := range b.source.entries { // order does not matter
+		if e.inbox == nil { // its edge is elsewhere, so it has states only of this broker's robots
+			count(e.members, len(b.source.own.present))
+		}
+	}
+}
