@@ -115,6 +115,7 @@ func (b *Broker) Step(now api.Instant, in api.Input) {
 	b.edge.renewAllowance()
 	b.passTime()
 	b.do(in)
+	b.source.installNextDeferred()
 	b.relieve()
 	if b.network.TakeRerouted() {
 		b.registry.Rerouted()

@@ -241,6 +241,9 @@ func (b *Broker) start(in *api.Start) {
 		}
 		b.conflateAll(e.sequence)
 	}
+	if !lost && len(in.Robots) == 0 { // robots that continue from another side have no outage to extend
+		b.source.deferLargeSets()
+	}
 	for _, s := range slices.Clone(b.edge.order) {
 		if !lost || b.edge.doubt(s) {
 			b.edge.startSession(s)
@@ -255,5 +258,6 @@ func (b *Broker) start(in *api.Start) {
 			}
 		}
 	}
+	b.source.reportDeferred()
 	b.tasks.Start()
 }

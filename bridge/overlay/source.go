@@ -44,6 +44,8 @@ type source struct {
 	newsAt   api.Instant // or of one after this, if robots are many
 	watchers map[api.BrokerID]*watcher
 
+	deferred deferredQueue
+
 	goOn    map[string]*api.Availability // robots that are up from the beginning, in the place of another side's
 	foreign map[api.BrokerID]api.Stamp   // neighbours whose edges may know of numbers that another broker of this id gave: of keys with an older stamp
 }
@@ -146,6 +148,8 @@ type entry struct {
 	quiet     bool      // nothing was sent since the last refresh (A2)
 	sent      uint64    // the highest number that has gone to another broker
 
+	isDeferred bool // the matcher lacks its change subscriptions; see deferredQueue
+
 	// What was tested by a set before the matcher had it everywhere: it comes
 	// after all that was tested by the set before.
 	early      []early
@@ -247,6 +251,7 @@ func (b *source) retain(q *sequence) {
 	}
 	e.buf.Unsend()
 	b.conflateAll(q)
+	b.installDeferred(e)
 }
 
 // refresh says that the edge, which is here, still has the key (L1).
@@ -306,6 +311,14 @@ func (b *source) update(q *sequence, epoch api.Epoch, drop []string, put, tell [
 }
 
 func (b *source) install(e *entry, whole bool, drop []string, put, tell []*sub) {
+	if e.isDeferred {
+		e.isDeferred = false
+		put = withChangeSubscriptions(put, e.members)
+	}
+	b.putInstall(e, whole, drop, put, tell)
+}
+
+func (b *source) putInstall(e *entry, whole bool, drop []string, put, tell []*sub) {
 	e.asked++
 	out := &api.Install{Handle: e.handle, Owner: e.key.Client + " " + e.key.Session.String(), Set: e.set, Whole: whole, Drop: drop}
 	for _, sub := range put {

@@ -1,6 +1,8 @@
 package overlay
 
 import (
+	"slices"
+
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/overlay/internal/reconcile"
 )
@@ -59,5 +61,9 @@ func (b *source) restorePassed(r *api.PassedRecord) {
 func (b *source) restart(q *sequence) {
 	e := b.entries[q.handle]
 	e.installed = e.set
-	b.install(e, true, nil, e.members.sorted(), nil)
+	put := e.members.sorted()
+	if e.isDeferred {
+		put = slices.DeleteFunc(put, toChanges)
+	}
+	b.putInstall(e, true, nil, put, nil)
 }

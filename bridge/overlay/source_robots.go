@@ -206,7 +206,7 @@ func (b *source) tellNews() {
 
 // due is when it is to be told of what waits.
 func (b *source) due() api.Instant {
-	due := api.Never
+	due := b.deferred.due()
 	if b.hasten {
 		due = b.hastenAt
 	}

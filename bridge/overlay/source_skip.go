@@ -11,12 +11,17 @@ func (b *source) testsSkipped(in *api.TestsSkipped) {
 	if e == nil || e.ended {
 		return
 	}
+	b.giveUntestedGap(e)
+	b.network.Down(e.key, &api.EventMessage{Key: e.key, Skipped: in.Robots})
+}
+
+// giveUntestedGap numbers a gap for the matches of readings that will not be tested.
+func (b *source) giveUntestedGap(e *entry) {
 	b.extend(e)
 	seq := e.next
 	e.next++
 	b.stats.Given++
 	b.lose(e, seq, seq)
-	b.network.Down(e.key, &api.EventMessage{Key: e.key, Skipped: in.Robots})
 }
 
 // KeyOf returns the key of a handle, unless it has ended.
