@@ -43,6 +43,10 @@ func restartSite(tb testing.TB, records []api.Record, start *api.Start) *restart
 
 func (s *restartedSite) take(now api.Instant, in api.Input) {
 	s.Step(now, in)
+	s.noteInstalls()
+}
+
+func (s *restartedSite) noteInstalls() {
 	for _, out := range s.Outputs() {
 		if install, ok := out.(*api.Install); ok {
 			s.installed[install.Handle] += len(install.Put)
@@ -89,6 +93,17 @@ func TestRestartDefersStatesOfAbsentClients(t *testing.T) {
 	}
 	if got := site.completeSets(); got != clients-1 {
 		t.Errorf("%d sets are installed after 3 s, expected %d", got, clients-1)
+	}
+}
+
+func TestClientThatMovesIsNotDeferred(t *testing.T) {
+	site := restartSite(t, storeOfAbsentClients(t, 12), &api.Start{})
+	moved := site.edge.sessions["c11"].local
+	site.begin()
+	site.edge.release(moved)
+	site.noteInstalls()
+	if got := site.installed[moved.handle]; got != 101 {
+		t.Errorf("a client at another edge has %d subscriptions installed, expected 101", got)
 	}
 }
 

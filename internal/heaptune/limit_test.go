@@ -17,21 +17,15 @@ func TestSoftLimit(t *testing.T) {
 	}
 }
 
-var garbage []byte
-
 func TestCollectorPausesAboveTheLimit(t *testing.T) {
 	live := make([]byte, 64<<20)
-	runtime.GC()
+	debug.FreeOSMemory() // free pages above the limit lower the goal until they are released
 	limit := softLimit{configured: 16 << 20}
 	defer debug.SetMemoryLimit(debug.SetMemoryLimit(limit.limitFor(readMemory())))
-	var before, after runtime.MemStats
-	runtime.ReadMemStats(&before)
-	for range 512 {
-		garbage = make([]byte, 64<<10)
-	}
-	runtime.ReadMemStats(&after)
-	if cycles := after.NumGC - before.NumGC; cycles > 8 {
-		t.Errorf("%d MiB of garbage took %d collections", 512*len(garbage)>>20, cycles)
+	var stats runtime.MemStats
+	runtime.ReadMemStats(&stats)
+	if room := int64(stats.NextGC) - int64(stats.HeapAlloc); room < minGrowth/2 {
+		t.Errorf("the next collection is due after %d bytes", room)
 	}
 	runtime.KeepAlive(live)
 }
