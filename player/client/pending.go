@@ -65,6 +65,20 @@ type pending struct {
 	grace time.Duration
 	list  []*exchange
 	ended bool
+	syncs map[uint32]*syncQueue // by the device that stands for a port
+}
+
+// syncQueueOf returns the queue for the Syncs that ask about a device.
+func (p *pending) syncQueueOf(device player.Addr) *syncQueue {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.syncs == nil {
+		p.syncs = map[uint32]*syncQueue{}
+	}
+	if p.syncs[id(device)] == nil {
+		p.syncs[id(device)] = &syncQueue{}
+	}
+	return p.syncs[id(device)]
 }
 
 // add registers x and calls send within the same lock, so that the order of
