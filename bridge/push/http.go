@@ -187,8 +187,7 @@ func page(files http.Handler, sources func() string) http.Handler {
 // which makes a remote client look local.
 func (s *Server) ours(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		local, _ := r.Context().Value(http.LocalAddrContextKey).(net.Addr)
-		if !s.access.Load().tokens.required() && local != nil && isLoopbackAddr(local) && !s.isOurName(r.Host) {
+		if !s.access.Load().tokens.required() && arrivedOnLoopback(r) && !s.isOurName(r.Host) {
 			s.metrics.refused.Of("host").Inc()
 			refuse(w, http.StatusForbidden, protocol.Forbidden, "unknown host name in the request; expected localhost or an address")
 			return
@@ -210,11 +209,7 @@ func isLoopbackAddr(a net.Addr) bool {
 // isOurName reports whether the Host of a request is an address, localhost, or
 // one of the configured names.
 func (s *Server) isOurName(host string) bool {
-	name := host
-	if h, _, err := net.SplitHostPort(host); err == nil {
-		name = h
-	}
-	name = strings.ToLower(strings.Trim(name, "[]"))
+	name := hostName(host)
 	if _, err := netip.ParseAddr(name); err == nil || name == "localhost" || strings.HasSuffix(name, ".localhost") {
 		return true
 	}

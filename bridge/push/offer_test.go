@@ -134,9 +134,11 @@ func TestPackedFramesAreNotCompressedOnLoopback(t *testing.T) {
 	scan := protocol.Pack([]byte(`{"ranges":[` + strings.Repeat("0.5,0.25,", 1000) + `1]}`))
 	for name, c := range map[string]struct {
 		reading                []byte
+		header                 http.Header
 		isRemote, isCompressed bool
 	}{
 		"scan on loopback":        {reading: scan},
+		"scan through a proxy":    {reading: scan, header: http.Header{"X-Forwarded-For": {"192.0.2.1"}}, isCompressed: true},
 		"text on loopback":        {reading: text, isCompressed: true},
 		"scan to another machine": {reading: scan, isRemote: true, isCompressed: true},
 	} {
@@ -148,8 +150,8 @@ func TestPackedFramesAreNotCompressedOnLoopback(t *testing.T) {
 			if c.isRemote {
 				listener = remoteListener{listener}
 			}
-			s := start(t, Config{Listener: listener})
-			client := s.dial(t, &websocket.Dialer{EnableCompression: true, Subprotocols: []string{protocol.SubprotocolPacked}}, nil)
+			s := start(t, Config{Listener: listener, AllowsProxies: true})
+			client := s.dial(t, &websocket.Dialer{EnableCompression: true, Subprotocols: []string{protocol.SubprotocolPacked}}, c.header)
 			client.send(`{"op":"hello"}`)
 			client.expect(welcome)
 			s.broker.out(1).Notify(protocol.Notify{Source: "b1", Seq: 1, Reading: c.reading}, time.Time{})

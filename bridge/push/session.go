@@ -80,7 +80,7 @@ type session struct {
 
 	credential concurrent.Pointer[credential]       // nil until a token was shown
 	origin     string                               // the configured origin that admitted it, if any
-	isProxied  bool                                 // its request had the headers of a proxy
+	isProxied  bool                                 // its request came through a proxy
 	revoked    concurrent.Pointer[protocol.Problem] // why SetAccess closed it
 }
 

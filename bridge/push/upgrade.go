@@ -112,7 +112,7 @@ func (s *Server) upgrade(w http.ResponseWriter, r *http.Request, subprotocol str
 		return nil, err
 	}
 	h.conn.handshaken()
-	h.conn.isPackedPlain = subprotocol == protocol.SubprotocolPacked && isLoopbackAddr(h.conn.RemoteAddr())
+	h.conn.isPackedPlain = subprotocol == protocol.SubprotocolPacked && isLoopbackAddr(h.conn.RemoteAddr()) && !isProxied(r)
 	if s.lockstep == nil {
 		h.conn.pacer = unsent.NewPacer(h.conn.Conn)
 	}
