@@ -70,10 +70,11 @@ func (d *Decoder) checkValues(names []protocol.Matched) {
 	}
 }
 
-// checkObject refuses a reading or selected values that an edge could not unpack for its clients.
+// checkObject refuses a reading or selected values that an edge could not convert for its clients.
+// Only their source broker stores objects, so a replay sends an intact copy.
 func (d *Decoder) checkObject(object []byte) {
-	if err := protocol.CheckPacked(object); err != nil {
-		d.fail("a malformed packed object: %v", err)
+	if err := protocol.CheckObject(object); err != nil {
+		d.fail("a malformed object: %v", err)
 	}
 }
 

@@ -122,7 +122,7 @@ func (g *generator) value(v reflect.Value) {
 		for i := range n {
 			g.value(v.Index(i))
 		}
-		if v.Type().Elem().Kind() == reflect.Uint8 && protocol.CheckPacked(v.Bytes()) != nil {
+		if v.Type().Elem().Kind() == reflect.Uint8 && protocol.CheckObject(v.Bytes()) != nil {
 			v.SetBytes(packedScan())
 		}
 	case reflect.Map:

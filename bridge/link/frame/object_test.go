@@ -32,23 +32,55 @@ func carriers(object []byte) map[string]api.Message {
 	}
 }
 
-func TestDamagedPackedObjectIsRefused(t *testing.T) {
-	scan := packedScan()
-	for damage, object := range map[string][]byte{
-		"":             scan,
-		"kind":         bytes.Replace(scan, []byte("rangesf"), []byte("rangesz"), 1),
-		"name":         bytes.Replace(scan, []byte("rangesf"), []byte("rangezf"), 1),
-		"text":         bytes.Replace(scan, []byte("1.25"), []byte("1,25"), 1),
-		"closing zero": slices.Concat(scan[:len(scan)-1], []byte{1}),
-	} {
+func scanWithNaN() []byte {
+	return protocol.Seal([]byte(`{"min":NaN,"ranges":[` + strings.Repeat("1.25,1.537,", 180) + `8]}`))
+}
+
+func wantDecoded(t *testing.T, objects map[string][]byte, isAccepted bool) {
+	t.Helper()
+	for name, object := range objects {
 		for place, m := range carriers(object) {
 			data, err := NewEncoder().Append(nil, []api.Message{m})
 			if err != nil {
 				t.Fatal(err)
 			}
-			if _, err := NewDecoder().Decode(data); (err == nil) != (damage == "") {
-				t.Errorf("%s with the damage %q: got the error %v", place, damage, err)
+			if _, err := NewDecoder().Decode(data); (err == nil) != isAccepted {
+				t.Errorf("%s, %s: got the error %v", place, name, err)
 			}
 		}
+	}
+}
+
+func TestIntactObjectIsAccepted(t *testing.T) {
+	wantDecoded(t, map[string][]byte{
+		"packed":    packedScan(),
+		"CBOR":      scanWithNaN(),
+		"deep CBOR": protocol.Seal([]byte(`{"a":` + strings.Repeat("[", 2000) + "NaN" + strings.Repeat("]", 2000) + "}")),
+	}, true)
+}
+
+func TestDamagedObjectIsRefused(t *testing.T) {
+	scan := packedScan()
+	withNaN := scanWithNaN()
+	wantDecoded(t, map[string][]byte{
+		"kind":           bytes.Replace(scan, []byte("rangesf"), []byte("rangesz"), 1),
+		"name":           bytes.Replace(scan, []byte("rangesf"), []byte("rangezf"), 1),
+		"text":           bytes.Replace(scan, []byte("1.25"), []byte("1,25"), 1),
+		"closing zero":   slices.Concat(scan[:len(scan)-1], []byte{1}),
+		"CBOR key":       bytes.Replace(withNaN, []byte("\x63min"), []byte("\x43min"), 1),
+		"truncated CBOR": withNaN[:len(withNaN)-1],
+		"extended CBOR":  slices.Concat(withNaN, []byte{1}),
+	}, false)
+}
+
+func BenchmarkCheckObject(b *testing.B) {
+	for name, object := range map[string][]byte{"packed": packedScan(), "CBOR": scanWithNaN()} {
+		b.Run(name, func(b *testing.B) {
+			for b.Loop() {
+				if err := protocol.CheckObject(object); err != nil {
+					b.Fatal(err)
+				}
+			}
+		})
 	}
 }

@@ -16,9 +16,15 @@ import (
 	"callboard/internal/testing/wiretest"
 )
 
+const (
+	pinnedLimit = 250
+	asciiLimit  = 128 // an object of one higher byte is damaged CBOR
+)
+
 // fill derives values from wire numbers, so that golden frames survive renames and moves.
-func fill(v reflect.Value, path string) {
-	n := uint64(crc32.ChecksumIEEE([]byte(path)) % 250)
+// Its numbers are below limit.
+func fill(v reflect.Value, path string, limit uint32) {
+	n := uint64(crc32.ChecksumIEEE([]byte(path)) % limit)
 	switch {
 	case v.CanUint():
 		v.SetUint(n)
@@ -36,10 +42,10 @@ func fill(v reflect.Value, path string) {
 		v.Set(reflect.ValueOf(map[string]string{"a": "b"}))
 	case reflect.Slice:
 		v.Set(reflect.MakeSlice(v.Type(), 1, 1))
-		fill(v.Index(0), path)
+		fill(v.Index(0), path, limit)
 	case reflect.Pointer:
 		v.Set(reflect.New(v.Type().Elem()))
-		fill(v.Elem(), path)
+		fill(v.Elem(), path, limit)
 	case reflect.Interface:
 		v.Set(reflect.ValueOf(&api.RegisterAgain{}))
 	case reflect.Struct:
@@ -47,12 +53,12 @@ func fill(v reflect.Value, path string) {
 			f := v.Type().Field(i)
 			switch tag := f.Tag.Get("wire"); {
 			case tag == "" && f.Anonymous:
-				fill(v.Field(i), path)
+				fill(v.Field(i), path, limit)
 			case tag == "-" || !f.IsExported():
 			case tag == "": // keys and epochs have a fixed layout
-				fill(v.Field(i), fmt.Sprint(path, "/", i))
+				fill(v.Field(i), fmt.Sprint(path, "/", i), limit)
 			default:
-				fill(v.Field(i), path+"."+tag)
+				fill(v.Field(i), path+"."+tag, limit)
 			}
 		}
 		if item, is := v.Addr().Interface().(*api.Item); is {
@@ -61,26 +67,33 @@ func fill(v reflect.Value, path string) {
 	}
 }
 
+// filledFrame returns two messages of a type, and their frame.
+func filledFrame(t *testing.T, typ reflect.Type, limit uint32) ([]api.Message, []byte) {
+	v := reflect.New(typ)
+	fill(v.Elem(), "", limit)
+	m, is := v.Interface().(api.Message)
+	if !is {
+		m = &api.RoutedMessage{Body: v.Interface().(api.RegistryMessage)}
+	}
+	sent := []api.Message{m, m} // the second refers to the first's definitions
+	data, err := NewEncoder().Append(nil, sent)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return sent, data
+}
+
 func TestWireIsPinned(t *testing.T) {
 	wiretest.Schema(t, Version, messages.schema())
 	var frames [][]byte
 	for _, typ := range slices.Concat(inOrder(messageTypes), inOrder(registryTypes)) {
-		v := reflect.New(typ)
-		fill(v.Elem(), "")
-		m, is := v.Interface().(api.Message)
-		if !is {
-			m = &api.RoutedMessage{Body: v.Interface().(api.RegistryMessage)}
-		}
-		sent := []api.Message{m, m} // the second refers to the first's definitions
-		data, err := NewEncoder().Append(nil, sent)
-		if err != nil {
-			t.Fatal(err)
-		}
+		sent, data := filledFrame(t, typ, asciiLimit)
 		got, err := NewDecoder().Decode(data)
 		if diff := cmp.Diff(sent, got, exact); diff != "" {
 			t.Errorf("%v: %v\n%s", typ, err, diff)
 		}
-		frames = append(frames, data)
+		_, pinned := filledFrame(t, typ, pinnedLimit)
+		frames = append(frames, pinned)
 	}
 	wiretest.Golden(t, Version, frames)
 }
@@ -103,7 +116,7 @@ func TestReadingNeedsNoTables(t *testing.T) {
 // The hand-written notification encoder must agree with the wire tags.
 func TestNotifyFollowsItsTags(t *testing.T) {
 	var m api.Message = new(api.NotifyMessage)
-	fill(reflect.ValueOf(m).Elem(), "")
+	fill(reflect.ValueOf(m).Elem(), "", pinnedLimit)
 	n, fast, tagged := m.(*api.NotifyMessage), NewEncoder(), NewEncoder()
 	n.Hits[0].Names[0].Blind = true // the fast encoder leaves out false
 	fast.notify(n)
