@@ -20,7 +20,10 @@ type order struct {
 	known *command
 	index *int // of the device that was asked for
 	ttl   time.Duration
-	name  string // of the robot, or for a simulation command of its model
+
+	lifetime time.Duration // the ttl, or a velocity's duration if that is shorter
+
+	name string // of the robot, or for a simulation command of its model
 
 	extension time.Duration // of an extend
 
@@ -44,6 +47,8 @@ func newOrder(now, issued time.Time, from sender.Sender, m protocol.Command, mod
 	o := &order{known: known, index: m.Index, ttl: cmp.Or(duration(m.TTL), defaultTTL), name: m.Robot}
 	o.From, o.Awaited, o.Expires = from, known.request, now.Add(o.ttl)
 	o.Issued = issued
+	lifetime, _ := m.Lifetime()
+	o.lifetime = cmp.Or(lifetime, o.ttl)
 	if known.interf == player.InterfaceSimulation {
 		o.name = cmp.Or(model, m.Robot)
 	}

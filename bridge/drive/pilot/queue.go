@@ -224,7 +224,7 @@ func (p *Pilot) sendCall(c *call, body any) error {
 	return p.write(c.ctx, c.Device, c.subtype, body)
 }
 
-// expired explains the end of a call's ttl.
+// expired explains the end of a call's lifetime.
 func (p *Pilot) expired(c *call) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -234,21 +234,21 @@ func (p *Pilot) expired(c *call) error {
 	case c.Started() && p.server.mayBePaused():
 		return fail(protocol.Unavailable, "%s: Stage does not answer, and may be paused in its window; %s was sent, and takes effect when Stage resumes", name, c.known.name)
 	case c.Started():
-		return fail(protocol.Unavailable, "%s did not answer %s within %v; it may have been executed", name, c.known.name, c.ttl)
+		return fail(protocol.Unavailable, "%s did not answer %s within %v; it may have been executed", name, c.known.name, c.lifetime)
 	case p.machine.AwaitsOrders && c.Kind != motion.Stop:
-		return fail(protocol.Unavailable, "%s: its broker has just started, and is still asking its neighbours for holds; the command %s waited %v and was dropped", name, c.known.name, c.ttl)
+		return fail(protocol.Unavailable, "%s: its broker has just started, and is still asking its neighbours for holds; the command %s waited %v and was dropped", name, c.known.name, c.lifetime)
 	case p.machine.Resetter != "" && c.Kind != motion.Stop:
-		return fail(protocol.Unavailable, "%s is being reset; the command %s waited %v and was dropped", name, c.known.name, c.ttl)
+		return fail(protocol.Unavailable, "%s is being reset; the command %s waited %v and was dropped", name, c.known.name, c.lifetime)
 	case p.robot.IsUp() && c.NeedsProgram() && !time.Now().Before(p.config.Leases.End(c.From.Program)):
-		return fail(protocol.Unavailable, "%s: its broker has not heard of the program for 3 s; the command %s waited %v and was dropped", name, c.known.name, c.ttl)
+		return fail(protocol.Unavailable, "%s: its broker has not heard of the program for 3 s; the command %s waited %v and was dropped", name, c.known.name, c.lifetime)
 	case !p.robot.IsUp():
-		return fail(protocol.Unavailable, "%s is away; the command %s waited %v and was dropped", name, c.known.name, c.ttl)
+		return fail(protocol.Unavailable, "%s is away; the command %s waited %v and was dropped", name, c.known.name, c.lifetime)
 	case c.server != nil && !c.server.IsUp():
 		return fail(protocol.Unavailable, "%s: the Player server %s is not connected; the command %s waited %v and was dropped",
-			name, c.server.Address, c.known.name, c.ttl)
+			name, c.server.Address, c.known.name, c.lifetime)
 	}
 	if refusal := p.driveRefusal(&c.Command, c.body); refusal != nil { // it has waited for a stop that cannot be sent
 		return fail(protocol.Unavailable, "%s: %s: %v", p.name, c.known.name, refusal)
 	}
-	return fail(protocol.Unavailable, "%s: the command %s waited %v and was dropped", p.name, c.known.name, c.ttl)
+	return fail(protocol.Unavailable, "%s: the command %s waited %v and was dropped", p.name, c.known.name, c.lifetime)
 }
