@@ -50,8 +50,8 @@ func (p *Pair) listen(ctx context.Context) error {
 // one that B makes only asks whether A lives.
 func (p *Pair) accepted(ctx context.Context, conn net.Conn, r *bufio.Reader, which standby.Line) {
 	l, err := p.greet(ctx, conn, r, which, false)
-	if which == standby.Inner && errors.Is(err, errMisfit) && p.misfit.Swap(err.Error()) != err.Error() {
-		p.log.Warn("the other side is refused", "error", err)
+	if which == standby.Inner && errors.Is(err, errMisfit) && p.refusals.shouldLog(err.Error()) {
+		p.log.Warn("the other side is refused", "remote", conn.RemoteAddr(), "error", err)
 	}
 	if err != nil {
 		p.log.Debug("a connection from the other side failed", "line", name(which), "remote", conn.RemoteAddr(), "error", err)
@@ -100,8 +100,8 @@ func (p *Pair) dialOn(ctx context.Context, which standby.Line) {
 			p.ended(ctx, l, err)
 			continue
 		}
-		if err.Error() != told && ctx.Err() == nil {
-			told = err.Error()
+		if reason := withoutLocalAddress(err); reason != told && ctx.Err() == nil {
+			told = reason
 			p.log.Warn("the other side cannot be reached", "line", name(which), "error", err)
 		}
 		wait = min(max(2*wait, p.cfg.Heartbeat/2), leastWait)
@@ -192,6 +192,11 @@ func (p *Pair) probe(ctx context.Context) (alive, dead bool) {
 	_ = conn.SetDeadline(time.Now().Add(2 * p.cfg.Heartbeat)) // a closed connection says so when read from
 	_, err = readHello(bufio.NewReader(conn))
 	return err == nil, false
+}
+
+func (p *Pair) isOtherAlive(ctx context.Context) bool {
+	alive, _ := p.probe(ctx)
+	return alive
 }
 
 // referOn asks the reference whether the outer line lives, while the other side is silent

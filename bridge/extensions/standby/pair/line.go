@@ -35,9 +35,10 @@ type line struct {
 
 // Times of connections, in T, and at least.
 const (
-	silentFor = 10 // a connection on which nothing comes is no more
-	leastWait = 300 * time.Millisecond
-	writeTime = 10 * time.Second
+	silentFor     = 10 // a connection on which nothing comes is no more
+	leastWait     = 300 * time.Millisecond
+	writeTime     = 10 * time.Second
+	handshakeTime = 5 * time.Second // of TLS
 )
 
 func (p *Pair) patience() time.Duration { return max(silentFor*p.cfg.Heartbeat, leastWait) }
@@ -68,8 +69,11 @@ func (p *Pair) greet(ctx context.Context, conn net.Conn, r *bufio.Reader, which 
 		h, err = l.secure(ctx, own, dialed)
 	}
 	if err != nil {
-		if mayBeOtherSide {
+		if mayBeOtherSide && (dialed || p.isOtherAlive(ctx)) { // anyone can connect and send this hello
 			p.input(&standby.Incompatible{})
+		}
+		if isConnectionFailure(err) {
+			return nil, err
 		}
 		return nil, fmt.Errorf("%w: %w", errMisfit, err)
 	}

@@ -97,7 +97,8 @@ type Pair struct {
 	wrong   chan error
 	lines   [2]concurrent.Pointer[line] // changed under mu
 	turn    atomic.Int64                // see turned
-	misfit  atomic.Value                // string: why the other side was last refused
+
+	refusals refusalLog
 
 	mu          sync.Mutex // guards what follows, and the order of what is carried out
 	m           *standby.Machine
