@@ -10,6 +10,8 @@ type Meter interface {
 	// Charge takes the keys of the subscriptions that share the latest lap, one for each, valid during
 	// the call. It may call Session.Skip.
 	Charge(payers []Key)
+	// SetInstalling reports whether the next laps are the first tests of new subscriptions.
+	SetInstalling(isInstalling bool)
 }
 
 // workload measures what each key's subscriptions cost on one robot, and knows which are skipped.
@@ -59,6 +61,12 @@ type entrySource func(yield func(*entry) bool) bool
 func (w *workload) startLap() {
 	if w.meter != nil {
 		w.meter.Start()
+	}
+}
+
+func (w *workload) setInstalling(isInstalling bool) {
+	if w.meter != nil {
+		w.meter.SetInstalling(isInstalling)
 	}
 }
 

@@ -21,6 +21,8 @@ type lapCounter struct {
 func (c *lapCounter) Start()    {}
 func (c *lapCounter) Lap() bool { return true }
 
+func (c *lapCounter) SetInstalling(bool) {}
+
 func (c *lapCounter) Charge(payers []Key) {
 	for _, key := range payers {
 		c.laps[key]++

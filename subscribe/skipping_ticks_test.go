@@ -47,6 +47,8 @@ type argumentLaps map[subscribe.Key]int
 func (argumentLaps) Start()    {}
 func (argumentLaps) Lap() bool { return true }
 
+func (argumentLaps) SetInstalling(bool) {}
+
 func (laps argumentLaps) Charge(payers []subscribe.Key) {
 	for _, key := range payers {
 		laps[key]++

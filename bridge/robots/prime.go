@@ -27,16 +27,16 @@ func (r *Robots) PrimeFor(subs []*subscribe.Subscription) {
 	r.primeNamed(slices.Compact(all))
 }
 
-// CountPrimed returns at most how many robots of a fleet may notify the given subscriptions.
+// CountPrimed returns at most how many pairs of a subscription and a robot of a fleet are primed.
 func CountPrimed(subs []*subscribe.Subscription, fleet int) (count int) {
 	for _, sub := range subs {
-		names, limited := sub.Notifiers()
-		if !limited {
-			return fleet
+		if names, limited := sub.Notifiers(); limited {
+			count += min(len(names), fleet)
+		} else {
+			count += fleet
 		}
-		count += len(names)
 	}
-	return min(count, fleet)
+	return count
 }
 
 func (r *Robots) primeNamed(names []string) {

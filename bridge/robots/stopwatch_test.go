@@ -2,6 +2,7 @@ package robots
 
 import (
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"callboard/internal/testing/systemtest"
@@ -92,5 +93,31 @@ func TestWorkWithoutAReadingIsTimedFromItsFirstLap(t *testing.T) {
 	w.Start()
 	if !w.isMetering || w.startedAt < time.Hour || w.lapAt < w.startedAt {
 		t.Errorf("isMetering is %t since %v, and the lap began at %v", w.isMetering, w.startedAt, w.lapAt)
+	}
+}
+
+func TestShortFirstTestsAreNotCharged(t *testing.T) {
+	for _, test := range []struct {
+		name         string
+		lap          time.Duration
+		isInstalling bool
+		want         bool
+	}{
+		{"short tests of readings", quantum / 10, false, true},
+		{"short first tests", quantum / 10, true, false},
+		{"long first tests", quantum, true, true},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			w := stopwatch{fairness: newFairness(new(Robots)), isMetering: true}
+			w.SetInstalling(test.isInstalling)
+			isCharged := false
+			for range 100 {
+				time.Sleep(test.lap)
+				isCharged = w.Lap() || isCharged
+			}
+			if isCharged != test.want {
+				t.Errorf("%s are charged: %t", test.name, isCharged)
+			}
+		})
 	}
 }

@@ -17,6 +17,7 @@ type install struct {
 	subscriptions.Change
 	tells    bool // instead: all sets are told to the standby
 	restored bool // an earlier life has left it
+	partial  bool // further parts of the overlay's change follow; see divide
 
 	marker chan struct{} // instead: closed once the changes before it are visible
 
@@ -80,29 +81,6 @@ func (ss *Sets) Uninstall(h api.Handle) {
 // broker's goroutine goes through when they become visible.
 const maxTogether = 1024
 
-// maxInitialReadings is how many notifications the latest readings may cause at once. The next changes
-// wait until the broker's goroutine has taken those, so that live readings come in between.
-const maxInitialReadings = 500
-
-// primedTogether returns how many of the first changes stay within maxInitialReadings, and at least one.
-// Each key gets a robot's reading once, however many of its subscriptions match.
-func primedTogether(changes []*install, fleet int) int {
-	readings := map[api.Handle]int{} // by key
-	total := 0
-	for n, in := range changes {
-		more := min(robots.CountPrimed(initialPrograms(changes[n:n+1]), fleet), fleet-readings[in.Handle])
-		if more == 0 {
-			continue
-		}
-		readings[in.Handle] += more
-		total += more
-		if len(readings) > 1 && total > maxInitialReadings {
-			return n
-		}
-	}
-	return len(changes)
-}
-
 // installer carries changes of keys' sets into the matcher, in order. All work
 // that grows with the sets is done in its goroutine, beside the broker's.
 type installer struct {
@@ -136,7 +114,7 @@ func (i *installer) run(ctx context.Context) {
 				some = some[:at]
 			}
 			some = some[:primedTogether(some, i.robots.Len())]
-			if !i.install(ctx, some) {
+			if !i.installInParts(ctx, some) {
 				return
 			}
 			left = left[len(some):]
@@ -186,7 +164,7 @@ func (i *installer) install(ctx context.Context, some []*install) bool {
 	i.updateDemand(newest)
 	i.robots.PrimeFor(initialPrograms(some))
 	for _, in := range some {
-		if !in.Ends {
+		if !in.Ends && !in.partial {
 			i.shared.Network.Enqueue(i.sets.Installed(&in.Change, i.robots.Count))
 		}
 	}
