@@ -1,6 +1,8 @@
 package bridge_test
 
 import (
+	"encoding/json"
+	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -9,6 +11,8 @@ import (
 	"callboard/bridge/clientapi"
 	"callboard/bridge/config"
 	"callboard/bridge/node"
+	"callboard/bridge/robots/blind"
+	"callboard/internal/testing/brokertest"
 	"callboard/internal/testing/rig"
 	"callboard/subscribe/protocol"
 )
@@ -57,6 +61,72 @@ func TestBlockedLoopIsReported(t *testing.T) {
 		}
 		if got := strings.Count(log.String(), "the broker has caught up"); got != 1 {
 			t.Errorf("it has caught up %d times: %s", got, log)
+		}
+	})
+}
+
+func TestClientsAreBlindWhileTheBrokerIsBehind(t *testing.T) {
+	rig.Simulate(t, func(t *testing.T) {
+		server := brokertest.NewPuppets(t, "r0")
+		brokers, _ := brokertest.Spread(t, "one", server)
+		brokertest.KeepScanning(t, func(at float64) { server.Scan(0, at) })
+		watcher := brokertest.PlainHello(t, brokers[0].WebSocketURL())
+		watcher.Watch("scan", "laser.min < 5")
+		watcher.Expect("notify")
+		time.Sleep(blind.Allowance) // first reports wait that long
+
+		out := blockingOutbox{released: make(chan struct{})}
+		began := time.Now()
+		time.AfterFunc(5*time.Second, func() { close(out.released) })
+		loop := brokers[0].Node()
+		rig.Of(t).Must(loop.Hello(t.Context(), loop.Connect(out, "test"), protocol.Hello{}, clientapi.Grant{}))
+		watcher.Expect("blind", `"cause":"stale"`, "broker is behind", `"robots":["r0"]`)
+		if delay := time.Since(began); delay > 2*time.Second {
+			t.Errorf("the report came after %v", delay)
+		}
+		watcher.Expect("blind", `"causes":[]`)
+		if delay := time.Since(began); delay < 5*time.Second {
+			t.Errorf("the all-clear came after %v, while the broker was blocked", delay)
+		}
+	})
+}
+
+// Each notification is what one session has tested without a break.
+func TestLargeSetIsInstalledInParts(t *testing.T) {
+	const robots, subscriptions, perPart = 100, 250, 100
+	rig.Simulate(t, func(t *testing.T) {
+		var names, specs []string
+		for i := range robots {
+			names = append(names, fmt.Sprint("r", i))
+		}
+		for i := range subscriptions {
+			specs = append(specs, fmt.Sprintf(`{"id":"s%d","condition":"laser.min < 5","trigger":"change"}`, i))
+		}
+		server := brokertest.NewPuppets(t, names...)
+		brokers, _ := brokertest.Spread(t, "one", server)
+		for i := range robots {
+			server.Scan(i, 1)
+		}
+		time.Sleep(200 * time.Millisecond)
+
+		c := brokertest.PlainHello(t, brokers[0].WebSocketURL(), `"subscriptions":[`+strings.Join(specs, ",")+`]`)
+		for range subscriptions {
+			c.Expect("subscribed", `"robots":100`)
+		}
+		seen := map[string]bool{}
+		for len(seen) < robots*subscriptions {
+			var m protocol.Notify
+			rig.Of(t).Must(json.Unmarshal([]byte(c.Expect("notify")), &m))
+			if len(m.Subscriptions) > perPart {
+				t.Fatalf("%d subscriptions were tested on %s at once", len(m.Subscriptions), m.Robot)
+			}
+			for _, match := range m.Subscriptions {
+				state := match.ID + " " + m.Robot
+				if seen[state] || !*match.State {
+					t.Fatalf("%s is repeated or false", state)
+				}
+				seen[state] = true
+			}
 		}
 	})
 }

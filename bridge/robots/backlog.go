@@ -17,10 +17,13 @@ type backlogWatch struct {
 	conn    concurrent.Pointer[net.Conn] // the latest
 	askedAt atomic.Int64                 // a time.Duration of fairness.now, of the unanswered request for the server's clock; 0: none
 
+	isBehind atomic.Bool // as meter says
+
 	// These belong to Robots.watchBacklogs.
 	sampled *net.Conn // to which socket applies
 	socket  backlog.Socket
-	read    uint64 // bytes, at the last sample
+	read    uint64        // bytes, at the last sample
+	meter   backlog.Meter // of this socket and the event loop
 }
 
 // backlogMeter is the backlog.Meter of all sessions.
@@ -85,14 +88,17 @@ func (r *Robots) watchBacklogs(ctx context.Context) {
 			return
 		}
 		now := r.fairness.now()
-		var longest time.Duration
+		var sinkDelay time.Duration
 		if r.config.SinkDelay != nil {
-			longest = r.config.SinkDelay()
+			sinkDelay = r.config.SinkDelay()
 		}
+		longest := sinkDelay
 		place := slog.String("queue", "event loop")
 		for _, s := range r.now().sessions {
 			wait := s.sampleBacklog(now, stall)
 			s.turn.isLate.Store(wait >= backlog.Period)
+			s.backlog.meter.Take(now, max(wait, sinkDelay))
+			s.backlog.isBehind.Store(s.backlog.meter.IsBehind() && !s.waits.Load())
 			if wait > longest {
 				longest = wait
 				place = slog.String("player", s.server.Address)
@@ -100,6 +106,17 @@ func (r *Robots) watchBacklogs(ctx context.Context) {
 		}
 		r.reportBacklog(now, longest, place)
 	}
+}
+
+// Backlogged returns the sorted names of the robots whose readings wait for this broker. It takes no lock.
+func (r *Robots) Backlogged() (names []string) {
+	all := r.now()
+	for _, name := range all.names {
+		if all.byName[name].session.backlog.isBehind.Load() {
+			names = append(names, name)
+		}
+	}
+	return names
 }
 
 func (r *Robots) reportBacklog(now, wait time.Duration, place slog.Attr) {

@@ -90,7 +90,7 @@ type Meter struct {
 
 // Take takes the longest wait of all sockets and the event loop.
 func (m *Meter) Take(now, wait time.Duration) Change {
-	isBehind := m.reported > 0
+	isBehind := m.IsBehind()
 	if !isBehind && wait < threshold {
 		return None
 	}
@@ -114,9 +114,12 @@ func (m *Meter) Take(now, wait time.Duration) Change {
 	return FellBehind
 }
 
+// IsBehind reports whether the latest change was FellBehind.
+func (m *Meter) IsBehind() bool { return m.reported > 0 }
+
 // Status returns nil unless the broker is behind, or recently was.
 func (m *Meter) Status(now time.Duration) *Status {
-	if m.reported > 0 {
+	if m.IsBehind() {
 		return &Status{Seconds: seconds(m.wait), Worst: seconds(m.worst)}
 	}
 	if m.worst == 0 || now-m.waitedAt > memoryTime {

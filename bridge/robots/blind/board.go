@@ -25,6 +25,8 @@ type Robot struct {
 	Starting bool `json:"starting,omitempty"` // it is within its Allowance
 	// Resetting says that a reset has suspended its conditions for longer than ResetAllowance.
 	Resetting bool `json:"resetting,omitempty"`
+	// Behind says that its readings wait for its broker.
+	Behind bool `json:"behind,omitempty"`
 	// Skips are the clients that a skip makes blind.
 	Skips map[ClientID]Skip `json:"skips,omitempty"`
 	// SkippedKeys is the same as the robot's own broker knows it.

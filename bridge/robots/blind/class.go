@@ -85,7 +85,7 @@ func (c *class) lack(f *fleet, name string) (l condition.Lack, unsettled bool) {
 	if l == (condition.Lack{}) || c.sub.Excludes(name) {
 		return condition.Lack{}, false
 	}
-	if r == nil || !r.Starting || l == skippedTests || l == skippedWindow {
+	if r == nil || !r.Starting || l == skippedTests || l == skippedWindow || l == brokerBehind {
 		return l, r == nil || l.Cause == condition.OtherRobot && f.robots[l.Of] == nil
 	}
 	before := f.before[name]
@@ -107,6 +107,9 @@ func followsReadings(l condition.Lack) bool {
 	return false
 }
 
+// brokerBehind is what subscriptions lack while a robot's readings wait for its broker.
+var brokerBehind = condition.Lack{Cause: condition.Stale}
+
 func (c *class) lackOf(f *fleet, r *Robot) condition.Lack {
 	switch {
 	case r.Silent:
@@ -116,7 +119,12 @@ func (c *class) lackOf(f *fleet, r *Robot) condition.Lack {
 	case r.Resetting, c.sub.OnTicks() && f.resetting[r.World]: // one robot's pose suspends the ticks of all
 		return condition.Lack{Cause: condition.Resetting}
 	}
-	if l := cmp.Or(c.sub.SupplyLack(r.Name, &r.Supply), r.skipLack(c.skipped, c.sub)); l != (condition.Lack{}) || !c.sub.OnTicks() {
+	l := cmp.Or(c.sub.SupplyLack(r.Name, &r.Supply), r.skipLack(c.skipped, c.sub))
+	mayBeDelay := l.Cause == "" || l.Cause == condition.Silent || l.Cause == condition.Stale
+	if r.Behind && mayBeDelay {
+		return brokerBehind
+	}
+	if l != (condition.Lack{}) || !c.sub.OnTicks() {
 		return l
 	}
 	if _, unplaced := slices.BinarySearch(r.Unplaced, r.Name); unplaced {

@@ -286,3 +286,16 @@ func TestCopyFollowsBoard(t *testing.T) {
 	b.SetRobots([]Robot{{Name: "r2"}})
 	follow(1, "r2")
 }
+
+func TestBrokerThatIsBehindExplainsOnlyLateReadings(t *testing.T) {
+	r := newRig(t)
+	behind := func(one *Robot) *Robot {
+		one.Behind = true
+		return one
+	}
+	silent := robot("r1", "bumper")
+	silent.Devices[0].Silent = true
+	r.set(behind(robot("r0", "bumper")), behind(silent), behind(robot("r2", "position")), behind(&Robot{Name: "r3", Away: true}), robot("r4", "bumper"))
+	r.put("hit", "bumper.any")
+	r.expect("hit [r0 r1] the robot's broker is behind (give it more CPU time or fewer robots) [r2] no bumper [r3] the robot is away")
+}

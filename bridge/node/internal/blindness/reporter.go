@@ -144,9 +144,7 @@ func (b *Reporter) Run(ctx context.Context, supplies *Supplies) {
 		if all != nil {
 			b.locked(func() { b.tracker.SetRobots(all) })
 		}
-		for done := false; !done && ctx.Err() == nil; runtime.Gosched() {
-			b.locked(func() { done = b.tracker.Review() })
-		}
+		b.review(ctx, began)
 		if ctx.Err() != nil {
 			return
 		}
@@ -157,6 +155,17 @@ func (b *Reporter) Run(ctx context.Context, supplies *Supplies) {
 		b.reportBlindness(now, incomplete || b.Network.IsLinked() && now < blind.Allowance)   // links take time
 		if !deadline.Pause(ctx, min(max(blindEvery, 4*time.Since(began)), blind.Allowance)) { // a large fleet leaves CPU time for readings
 			return
+		}
+	}
+}
+
+// review does the tracker's pending work. It yields to readings only until its reports are due: on a
+// busy broker, each yield waits for all sessions, and there is a step for each new subscription.
+func (b *Reporter) review(ctx context.Context, began time.Time) {
+	for done := false; !done && ctx.Err() == nil; {
+		b.locked(func() { done = b.tracker.Review() })
+		if time.Since(began) < blindEvery {
+			runtime.Gosched()
 		}
 	}
 }
@@ -225,7 +234,7 @@ func (b *Reporter) Summary(c api.ClientInfo, id string) (s *blind.Summary) {
 var (
 	blindSubscriptions = metric.NewFamily("callboard_blind_subscriptions", "Subscriptions of connected clients that lack an input of at least one robot.")
 	blindRobots        = metric.NewFamily("callboard_blind_robots", "Robots that lack an input, counted once for each such subscription, by cause.", "cause")
-	blindCauses        = []condition.Cause{condition.Away, condition.Failed, condition.NoDevice, condition.NoPose, condition.NoReading, condition.OtherRobot, condition.Resetting, condition.Silent}
+	blindCauses        = []condition.Cause{condition.Away, condition.Failed, condition.NoDevice, condition.NoPose, condition.NoReading, condition.OtherRobot, condition.Resetting, condition.Silent, condition.Stale}
 )
 
 // Measure adds the metrics of blindness.

@@ -28,10 +28,14 @@ const (
 // lateLinger is how long a late pose stays on the board, so that the polls of all brokers see it.
 const lateLinger = time.Second
 
+// idleAfter is the time without a refresh which shows that nobody was subscribed.
+const idleAfter = 2 * blind.Allowance
+
 // LocalRobots are the robots of this broker.
 type LocalRobots interface {
 	Supplies() []blind.Robot
 	SupplyChanges() uint64
+	Backlogged() []string
 	Unplaced(world string) []string
 	Late(world string, within time.Duration) []string
 	Poses() *poses.Hub
@@ -49,6 +53,10 @@ type Supplies struct {
 	at       time.Time // of the last refresh
 	changes  uint64
 	unplaced map[string][]string // at the last refresh, for every local world
+
+	robots     []blind.Robot // as last collected
+	behind     []string      // the names of those that the board has as behind
+	collecting slowCall
 }
 
 // suppliesSince returns the changes of this broker's robots. The caller must not be the broker's goroutine.
@@ -56,35 +64,55 @@ func (s *Supplies) suppliesSince(c blind.Cursor) blind.Changes {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if unobserved := time.Since(s.at); unobserved >= blindEvery/2 {
-		s.at = time.Now()
-		s.refreshRobots()
+		s.refreshRobots(unobserved)
 		s.refreshUnplaced(unobserved)
+		s.at = time.Now()
 	}
 	return s.board.Since(c)
 }
 
-func (s *Supplies) refreshRobots() {
-	changes := s.Events.Load() + s.Robots.SupplyChanges()
-	if s.board == nil {
-		s.board = blind.NewBoard(rand.Text())
-	} else if changes == s.changes {
+// refreshRobots brings the board up to date. It shows which robots are behind even while their supplies cannot be collected.
+func (s *Supplies) refreshRobots(unobserved time.Duration) {
+	isRenewed := s.renewRobots(unobserved)
+	behind := s.Robots.Backlogged()
+	if !isRenewed && slices.Equal(behind, s.behind) {
 		return
 	}
-	all := slices.DeleteFunc(s.Robots.Supplies(), func(r blind.Robot) bool { return !s.Network.Reads(r.Name) })
-	s.IdentifySkipped(all)
-	s.board.SetRobots(all)
+	s.behind = behind
 	worlds := map[string][]string{}
-	s.changes = changes
-	for _, r := range all {
+	for i := range s.robots {
+		r := &s.robots[i]
+		_, r.Behind = slices.BinarySearch(behind, r.Name)
 		worlds[r.World] = s.unplaced[r.World]
 	}
 	s.unplaced = worlds
+	if s.board == nil {
+		s.board = blind.NewBoard(rand.Text())
+	}
+	s.board.SetRobots(s.robots)
+}
+
+// renewRobots reports whether it has replaced s.robots. That needs the lock of each session, and
+// perhaps of the broker's goroutine, so the previous ones stay for a while unless they are too old to show.
+func (s *Supplies) renewRobots(unobserved time.Duration) bool {
+	changes := s.Events.Load() + s.Robots.SupplyChanges()
+	if s.board != nil && changes == s.changes {
+		return false
+	}
+	return s.collecting.try(s.Network.Running, unobserved > idleAfter, func() func() {
+		all := slices.DeleteFunc(s.Robots.Supplies(), func(r blind.Robot) bool { return !s.Network.Reads(r.Name) })
+		s.IdentifySkipped(all)
+		return func() {
+			s.robots = all
+			s.changes = changes
+		}
+	})
 }
 
 // refreshUnplaced takes the robots that are unplaced twice in a row, because a new stage does
 // not have all poses at once. A late pose always counts, even between two refreshes.
 func (s *Supplies) refreshUnplaced(unobserved time.Duration) {
-	if unobserved > 2*blind.Allowance { // nobody was subscribed
+	if unobserved > idleAfter {
 		unobserved = 0
 	}
 	lasting := map[string][]string{}

@@ -21,6 +21,7 @@ type network struct {
 	peers       map[api.BrokerID]*peer
 	unreachable []overlay.UnreachableRobot
 	askedAt     time.Time // when the overlay was asked for the brokers
+	asking      slowCall
 }
 
 // peer follows the robots of another broker.
@@ -97,11 +98,27 @@ func (b *Reporter) findPeers(ctx context.Context, w *network) bool {
 	if !b.Network.IsLinked() || time.Since(w.askedAt) < SupplyRetry {
 		return false
 	}
-	var reachable []api.BrokerID
-	var unreachable []overlay.UnreachableRobot
-	if b.Network.Inspect(ctx, func(broker *overlay.Broker) { reachable, unreachable = broker.Reachable(), broker.UnreachableRobots() }) != nil {
-		return false
-	}
+	before := w.unreachable
+	isFirst := w.peers == nil
+	w.asking.try(b.Network.Running, isFirst, func() func() {
+		var reachable []api.BrokerID
+		var unreachable []overlay.UnreachableRobot
+		err := b.Network.Inspect(ctx, func(broker *overlay.Broker) {
+			reachable = broker.Reachable()
+			unreachable = broker.UnreachableRobots()
+		})
+		return func() {
+			if err == nil {
+				b.followPeers(ctx, w, reachable)
+				w.unreachable = unreachable
+			}
+		}
+	})
+	return !slices.Equal(before, w.unreachable)
+}
+
+// followPeers notes which brokers are reachable, and starts to poll the new ones.
+func (b *Reporter) followPeers(ctx context.Context, w *network, reachable []api.BrokerID) {
 	if w.askedAt = time.Now(); w.peers == nil {
 		w.peers = map[api.BrokerID]*peer{}
 	}
@@ -114,9 +131,6 @@ func (b *Reporter) findPeers(ctx context.Context, w *network) bool {
 		}
 		w.peers[id].reachable = w.askedAt
 	}
-	changed := !slices.Equal(unreachable, w.unreachable)
-	w.unreachable = unreachable
-	return changed
 }
 
 // poll follows a broker's robots until ctx ends.
