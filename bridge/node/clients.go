@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"runtime"
 
 	"callboard/bridge/clientapi"
 	"callboard/bridge/node/internal/queue"
@@ -81,6 +82,9 @@ func (n *Node) postSubscription(ctx context.Context, c uint64, in api.Input, pro
 	n.choosePacking(c, program)
 	n.hosting.LearnFields(ctx, n.robots, program)
 	n.warner.LearnOdometry(ctx, program)
+	if n.urgent.backlog.Load() || queue.Length(n.queue) >= queue.Little {
+		runtime.Gosched() // or the broker's goroutine would share its CPU with every client that compiles a burst
+	}
 	return queue.Post(n.queue, ctx, item{in: in, compiled: []*subscribe.Subscription{program}})
 }
 
