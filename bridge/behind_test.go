@@ -91,9 +91,9 @@ func TestClientsAreBlindWhileTheBrokerIsBehind(t *testing.T) {
 	})
 }
 
-// Each notification is what one session has tested without a break.
-func TestLargeSetIsInstalledInParts(t *testing.T) {
-	const robots, subscriptions, perPart = 100, 250, 100
+// More notifications than one for each robot could overflow the inbox before the set is in force.
+func TestLargeSetBeginsWithOneNotificationForEachRobot(t *testing.T) {
+	const robots, subscriptions = 100, 250
 	rig.Simulate(t, func(t *testing.T) {
 		var names, specs []string
 		for i := range robots {
@@ -117,7 +117,7 @@ func TestLargeSetIsInstalledInParts(t *testing.T) {
 		for len(seen) < robots*subscriptions {
 			var m protocol.Notify
 			rig.Of(t).Must(json.Unmarshal([]byte(c.Expect("notify")), &m))
-			if len(m.Subscriptions) > perPart {
+			if len(m.Subscriptions) != subscriptions {
 				t.Fatalf("%d subscriptions were tested on %s at once", len(m.Subscriptions), m.Robot)
 			}
 			for _, match := range m.Subscriptions {

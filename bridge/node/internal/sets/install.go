@@ -17,7 +17,6 @@ type install struct {
 	subscriptions.Change
 	tells    bool // instead: all sets are told to the standby
 	restored bool // an earlier life has left it
-	partial  bool // further parts of the overlay's change follow; see divide
 
 	marker chan struct{} // instead: closed once the changes before it are visible
 
@@ -114,7 +113,7 @@ func (i *installer) run(ctx context.Context) {
 				some = some[:at]
 			}
 			some = some[:primedTogether(some, i.robots.Len())]
-			if !i.installInParts(ctx, some) {
+			if !i.install(ctx, some) {
 				return
 			}
 			left = left[len(some):]
@@ -164,7 +163,7 @@ func (i *installer) install(ctx context.Context, some []*install) bool {
 	i.updateDemand(newest)
 	i.robots.PrimeFor(initialPrograms(some))
 	for _, in := range some {
-		if !in.Ends && !in.partial {
+		if !in.Ends {
 			i.shared.Network.Enqueue(i.sets.Installed(&in.Change, i.robots.Count))
 		}
 	}

@@ -1,7 +1,6 @@
 package sets
 
 import (
-	"fmt"
 	"slices"
 	"testing"
 
@@ -76,42 +75,5 @@ func TestFewClientsArePrimedTogether(t *testing.T) {
 	selected = []string{"r0"}
 	if got := primedTogether(changesOf(protocol.TriggerChange, 1, 2, 3, 4), 5000); got != 4 {
 		t.Errorf("%d clients of one robot each go together, want 4", got)
-	}
-}
-
-func TestOnlyNewInitialSubscriptionsArePutOff(t *testing.T) {
-	_, matcher := peerstest.Robots(t)
-	add := func(in *install, id, trigger string) {
-		spec := protocol.Subscription{ID: id, Condition: "laser.min < 1", Trigger: trigger}
-		program, problem := matcher.Compile(spec)
-		if problem != nil {
-			t.Fatal(problem)
-		}
-		in.Put = append(in.Put, &api.Subscription{Subscription: spec})
-		in.Programs = append(in.Programs, program)
-	}
-	installed := subscriptions.Sets{}
-	earlier := &install{Change: subscriptions.NewChange(&api.Install{Handle: 1, Set: 1})}
-	add(earlier, "updated", protocol.TriggerChange)
-	installed.Apply(&earlier.Change, subscriptions.Edits{})
-
-	in := &install{Change: subscriptions.NewChange(&api.Install{Handle: 1, Set: 2, Whole: true, Drop: []string{"ended"}, Count: []string{"every"}})}
-	for n := range 250 {
-		add(in, fmt.Sprint(n), protocol.TriggerChange)
-	}
-	add(in, "updated", protocol.TriggerChange)
-	add(in, "every", protocol.TriggerEvery)
-	var got []string
-	for _, part := range divide(in, installed, 100) {
-		got = append(got, fmt.Sprintf("set %d, whole %t, drop %v, %d up to %s, count %v, partial %t",
-			part.Set, part.Whole, part.Drop, len(part.Programs), part.Put[len(part.Put)-1].ID, part.Count, part.partial))
-	}
-	want := []string{
-		"set 2, whole true, drop [ended], 102 up to every, count [], partial true",
-		"set 2, whole false, drop [], 100 up to 199, count [], partial true",
-		"set 2, whole false, drop [], 50 up to 249, count [every], partial false",
-	}
-	if !slices.Equal(got, want) {
-		t.Errorf("the parts are\n%q, want\n%q", got, want)
 	}
 }
