@@ -20,6 +20,7 @@ func (s *Session) Prime() {
 }
 
 // primeEntries tests the initial or stateful entries from a number on, as far as they are wanted.
+// From 0 on, they have been tested before.
 func (s *Session) primeEntries(first uint64, wanted func(*entry) bool) {
 	fresh := map[uint64]*entry{}
 	for k := range s.index.byKind {
@@ -36,9 +37,15 @@ func (s *Session) primeEntries(first uint64, wanted func(*entry) bool) {
 	}
 	devices := s.eval.robot.Reporting()
 	due := map[*player.Device][]found{}
+	areAllNew := true
 	for _, n := range sorting.Keys(fresh) {
+		isNew := first > 0 && !fresh[n].isUpdate
+		areAllNew = areAllNew && isNew
+		s.load.setInstalling(isNew)
 		s.prime(fresh[n], devices, due)
 	}
+	s.load.setInstalling(areAllNew) // they share the notifications
+	defer s.load.setInstalling(false)
 	for _, d := range devices {
 		if s.found = due[d]; len(s.found) > 0 {
 			a := s.eval.robot.Last(d.Addr)

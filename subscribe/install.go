@@ -129,6 +129,7 @@ func (m *Matcher) differ(d *difference, key Key, old []*entry, set []*Subscripti
 		e := &entry{key: key, sub: sub, origin: m.origins}
 		if len(old) > 0 && old[0].sub.Spec.ID == sub.Spec.ID {
 			e.origin = old[0].origin
+			e.isUpdate = true
 		}
 		next, d.put = append(next, e), append(d.put, e)
 	}

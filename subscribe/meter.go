@@ -10,7 +10,7 @@ type Meter interface {
 	// Charge takes the keys of the subscriptions that share the latest lap, one for each, valid during
 	// the call. It may call Session.Skip.
 	Charge(payers []Key)
-	// SetInstalling reports whether the next laps are the first tests of new subscriptions.
+	// SetInstalling reports whether the next laps are the first tests of new subscriptions. An update is not new.
 	SetInstalling(isInstalling bool)
 }
 

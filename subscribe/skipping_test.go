@@ -16,16 +16,22 @@ import (
 type lapCounter struct {
 	laps    map[Key]int
 	charged func()
+
+	isInstalling bool
+	firstLaps    int // those while isInstalling
 }
 
 func (c *lapCounter) Start()    {}
 func (c *lapCounter) Lap() bool { return true }
 
-func (c *lapCounter) SetInstalling(bool) {}
+func (c *lapCounter) SetInstalling(isInstalling bool) { c.isInstalling = isInstalling }
 
 func (c *lapCounter) Charge(payers []Key) {
 	for _, key := range payers {
 		c.laps[key]++
+		if c.isInstalling {
+			c.firstLaps++
+		}
 	}
 	if c.charged != nil {
 		c.charged()
@@ -46,6 +52,33 @@ func install(t *testing.T, m *Matcher, key Key, specs ...protocol.Subscription) 
 		set = append(set, compile(t, m, spec))
 	}
 	m.Install(key, set)
+}
+
+func TestOnlyNewIDsHaveFirstTests(t *testing.T) {
+	m := newMatcher(t)
+	r := newRobot(m, "r0")
+	r.config.Initial = true
+	r.sees(laser0, 1, 2)
+	expectLaps := func(step string, areFirst bool, work func()) {
+		t.Helper()
+		meter := meterOf(r)
+		work()
+		want := 0
+		if areFirst {
+			want = meter.laps[1]
+		}
+		if meter.laps[1] == 0 || meter.firstLaps != want || meter.isInstalling {
+			t.Errorf("%s has %d laps and %d first ones, want %d; isInstalling is left %t", step, meter.laps[1], meter.firstLaps, want, meter.isInstalling)
+		}
+	}
+	install(t, m, 1, protocol.Subscription{Condition: "laser.min < 5", Trigger: "change"})
+	expectLaps("a new id", true, r.Prime)
+	r.Skip([]Key{1})
+	r.Prime()
+	r.Skip(nil)
+	expectLaps("the end of a skip", false, r.Prime)
+	install(t, m, 1, protocol.Subscription{Condition: "laser.min < 1", Trigger: "change"})
+	expectLaps("an update", false, r.Prime)
 }
 
 func TestASkipClaimsNothingUnseen(t *testing.T) {

@@ -94,6 +94,8 @@ type entry struct {
 	ended   atomic.Uint64 // the version from which on it is installed no more; 0: it is
 	failed  atomic.Uint32 // the kinds of failure that were reported to its owner
 	origin  uint32        // shared with the entry that it replaced
+
+	isUpdate bool // it has replaced an entry of the same id
 }
 
 // Kinds of failure, each of which is reported once.
