@@ -17,13 +17,14 @@ type backlogWatch struct {
 	conn    concurrent.Pointer[net.Conn] // the latest
 	askedAt atomic.Int64                 // a time.Duration of fairness.now, of the unanswered request for the server's clock; 0: none
 
-	isBehind atomic.Bool // as meter says
+	postedAt atomic.Int64 // like askedAt, of the latest match that the sink has taken
+	isBehind atomic.Bool  // as streak says
 
 	// These belong to Robots.watchBacklogs.
 	sampled *net.Conn // to which socket applies
 	socket  backlog.Socket
-	read    uint64        // bytes, at the last sample
-	meter   backlog.Meter // of this socket and the event loop
+	read    uint64 // bytes, at the last sample
+	streak  backlog.Streak
 }
 
 // backlogMeter is the backlog.Meter of all sessions.
@@ -74,6 +75,21 @@ func (s *session) sampleBacklog(now, stall time.Duration) time.Duration {
 	return wait
 }
 
+// notePost notes that the sink takes a match of the newest message. It requires the testing lock.
+func (s *session) notePost() {
+	s.backlog.postedAt.Store(int64(s.decoded.Sub(s.owner.fairness.began)))
+}
+
+// reviewBacklog decides whether the session's readings wait for the broker, in its socket or in the sink.
+func (s *session) reviewBacklog(now, wait, sinkDelay time.Duration) {
+	b := &s.backlog
+	hasMatchInSink := time.Duration(b.postedAt.Load()) >= now-sinkDelay
+	if hasMatchInSink && !s.waits.Load() {
+		wait = max(wait, sinkDelay)
+	}
+	b.isBehind.Store(b.streak.Take(wait))
+}
+
 // watchBacklogs logs when the broker falls behind and catches up, until ctx ends. It takes no lock
 // that a session holds, because it must run when the sessions do not.
 func (r *Robots) watchBacklogs(ctx context.Context) {
@@ -97,8 +113,7 @@ func (r *Robots) watchBacklogs(ctx context.Context) {
 		for _, s := range r.now().sessions {
 			wait := s.sampleBacklog(now, stall)
 			s.turn.isLate.Store(wait >= backlog.Period)
-			s.backlog.meter.Take(now, max(wait, sinkDelay))
-			s.backlog.isBehind.Store(s.backlog.meter.IsBehind() && !s.waits.Load())
+			s.reviewBacklog(now, wait, sinkDelay)
 			if wait > longest {
 				longest = wait
 				place = slog.String("player", s.server.Address)

@@ -169,6 +169,7 @@ func (p Publishers) Restore(name string, x *published.Reading, arrivedAt time.Ti
 			one.post()
 		}
 		for _, matched := range one.matched {
+			s.notePost()
 			s.owner.config.Sink.Matched(name, matched, now)
 		}
 		one.matched = nil

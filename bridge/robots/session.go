@@ -449,6 +449,7 @@ func (s *session) addRobot(name string, patterns []string) *robot {
 		if r.collects {
 			r.matched = append(r.matched, m)
 		} else {
+			s.notePost()
 			c.Sink.Matched(name, m, s.decoded)
 		}
 	}

@@ -159,6 +159,7 @@ func (r *robot) flush() {
 // post hands over what has matched since the last call.
 func (r *robot) post() {
 	if len(r.matched) > 0 {
+		r.session.notePost()
 		r.session.owner.config.Post(r.name, r.matched, r.session.decoded, r.trail.Post(nil))
 		r.matched = nil
 	}

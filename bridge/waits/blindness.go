@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"callboard/bridge/robots/blind"
 	"callboard/subscribe/condition"
 	"callboard/subscribe/protocol"
 )
@@ -88,9 +89,12 @@ func (w *wait) noteLook(robot string, hasRead, isUp bool) {
 	w.blindness.hasLeft[robot] = w.cursor.HasRead[robot] && !isUp
 }
 
-// reviewBlindness ends the wait if it is blind for a robot that it must see.
+// reviewBlindness ends the wait if it is blind for a robot that it must see. A delay loses no match.
 func (w *wait) reviewBlindness(isDriven func(robot string) bool) {
 	for _, cause := range w.blindness.causes {
+		if blind.IsOnlyDelay(cause) {
+			continue
+		}
 		for _, robot := range cause.Robots {
 			isNeeded := w.spec.Names(robot) && !w.mayBeStarting(robot, cause) || isDriven(robot)
 			if isNeeded && !w.spec.AllowBlind {

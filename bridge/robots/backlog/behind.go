@@ -59,6 +59,21 @@ func (s *Socket) WaitOfRequest(now, askedAt time.Duration) time.Duration {
 	return now - max(askedAt, s.filledSince)
 }
 
+// Streak follows the waits of one connection's readings. Unlike Meter, it ignores a stall that is
+// over, and has no recovery time. The zero value has seen no wait.
+type Streak struct {
+	wasWaiting bool // at the previous sample
+	isBehind   bool
+}
+
+// Take takes the present wait, and reports whether the readings are behind.
+func (s *Streak) Take(wait time.Duration) bool {
+	isWaiting := wait >= Period
+	s.isBehind = isWaiting && (s.isBehind || s.wasWaiting && wait >= threshold)
+	s.wasWaiting = isWaiting
+	return s.isBehind
+}
+
 // StatusOf returns nil unless readings wait for a *robots.Robots, or recently did.
 // Package robots sets it, and so needs no exported method.
 var StatusOf func(robots any) *Status
@@ -90,7 +105,7 @@ type Meter struct {
 
 // Take takes the longest wait of all sockets and the event loop.
 func (m *Meter) Take(now, wait time.Duration) Change {
-	isBehind := m.IsBehind()
+	isBehind := m.reported > 0
 	if !isBehind && wait < threshold {
 		return None
 	}
@@ -114,12 +129,9 @@ func (m *Meter) Take(now, wait time.Duration) Change {
 	return FellBehind
 }
 
-// IsBehind reports whether the latest change was FellBehind.
-func (m *Meter) IsBehind() bool { return m.reported > 0 }
-
 // Status returns nil unless the broker is behind, or recently was.
 func (m *Meter) Status(now time.Duration) *Status {
-	if m.IsBehind() {
+	if m.reported > 0 {
 		return &Status{Seconds: seconds(m.wait), Worst: seconds(m.worst)}
 	}
 	if m.worst == 0 || now-m.waitedAt > memoryTime {

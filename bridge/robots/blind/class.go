@@ -71,8 +71,27 @@ func (c *class) names(f *fleet) []string {
 	return f.names
 }
 
+// brokerBehind is what subscriptions lack while a robot's readings wait for its broker.
+var brokerBehind = condition.Lack{Cause: condition.Stale}
+
+// IsOnlyDelay reports whether a cause says that the robots' broker is behind, and that they lack nothing else.
+func IsOnlyDelay(c protocol.BlindCause) bool {
+	return condition.Lack{Cause: condition.Cause(c.Cause), Of: c.Of} == brokerBehind
+}
+
 // lack returns what a robot lacks. unsettled reports that this may be due to a start-up.
+// A broker that is behind hides no other cause, because waits do not end for it.
 func (c *class) lack(f *fleet, name string) (l condition.Lack, unsettled bool) {
+	l, unsettled = c.inputLack(f, name)
+	r := f.robots[name]
+	isDelayed := r != nil && r.Behind && c.sub.WantsRobot(name) && !c.sub.Excludes(name)
+	if isDelayed && l == (condition.Lack{}) {
+		return brokerBehind, unsettled
+	}
+	return l, unsettled
+}
+
+func (c *class) inputLack(f *fleet, name string) (l condition.Lack, unsettled bool) {
 	if !c.sub.WantsRobot(name) {
 		return l, false
 	}
@@ -85,7 +104,7 @@ func (c *class) lack(f *fleet, name string) (l condition.Lack, unsettled bool) {
 	if l == (condition.Lack{}) || c.sub.Excludes(name) {
 		return condition.Lack{}, false
 	}
-	if r == nil || !r.Starting || l == skippedTests || l == skippedWindow || l == brokerBehind {
+	if r == nil || !r.Starting || l == skippedTests || l == skippedWindow {
 		return l, r == nil || l.Cause == condition.OtherRobot && f.robots[l.Of] == nil
 	}
 	before := f.before[name]
@@ -107,9 +126,6 @@ func followsReadings(l condition.Lack) bool {
 	return false
 }
 
-// brokerBehind is what subscriptions lack while a robot's readings wait for its broker.
-var brokerBehind = condition.Lack{Cause: condition.Stale}
-
 func (c *class) lackOf(f *fleet, r *Robot) condition.Lack {
 	switch {
 	case r.Silent:
@@ -119,12 +135,7 @@ func (c *class) lackOf(f *fleet, r *Robot) condition.Lack {
 	case r.Resetting, c.sub.OnTicks() && f.resetting[r.World]: // one robot's pose suspends the ticks of all
 		return condition.Lack{Cause: condition.Resetting}
 	}
-	l := cmp.Or(c.sub.SupplyLack(r.Name, &r.Supply), r.skipLack(c.skipped, c.sub))
-	mayBeDelay := l.Cause == "" || l.Cause == condition.Silent || l.Cause == condition.Stale
-	if r.Behind && mayBeDelay {
-		return brokerBehind
-	}
-	if l != (condition.Lack{}) || !c.sub.OnTicks() {
+	if l := cmp.Or(c.sub.SupplyLack(r.Name, &r.Supply), r.skipLack(c.skipped, c.sub)); l != (condition.Lack{}) || !c.sub.OnTicks() {
 		return l
 	}
 	if _, unplaced := slices.BinarySearch(r.Unplaced, r.Name); unplaced {

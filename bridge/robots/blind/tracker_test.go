@@ -287,7 +287,7 @@ func TestCopyFollowsBoard(t *testing.T) {
 	follow(1, "r2")
 }
 
-func TestBrokerThatIsBehindExplainsOnlyLateReadings(t *testing.T) {
+func TestBrokerThatIsBehindHidesNoOtherCause(t *testing.T) {
 	r := newRig(t)
 	behind := func(one *Robot) *Robot {
 		one.Behind = true
@@ -297,5 +297,5 @@ func TestBrokerThatIsBehindExplainsOnlyLateReadings(t *testing.T) {
 	silent.Devices[0].Silent = true
 	r.set(behind(robot("r0", "bumper")), behind(silent), behind(robot("r2", "position")), behind(&Robot{Name: "r3", Away: true}), robot("r4", "bumper"))
 	r.put("hit", "bumper.any")
-	r.expect("hit [r0 r1] the robot's broker is behind (give it more CPU time or fewer robots) [r2] no bumper [r3] the robot is away")
+	r.expect("hit [r0] the robot's broker is behind (give it more CPU time or fewer robots) [r1] bumper:0 is silent [r2] no bumper [r3] the robot is away")
 }

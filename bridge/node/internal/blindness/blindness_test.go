@@ -57,3 +57,15 @@ func TestBacklogIsShownWhileSessionsAreBusy(t *testing.T) {
 		expect("new", false)
 	})
 }
+
+func TestFirstSuppliesShowABacklog(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		local, _ := peerstest.Robots(t)
+		busy := &busyRobots{LocalRobots: local, backlogged: []string{"r0"}, worlds: make(chan string, 1)}
+		supplies := &Supplies{Network: peerstest.Alone(t), Robots: busy, IdentifySkipped: func([]blind.Robot) {}}
+		time.AfterFunc(time.Second, func() { busy.worlds <- "cave" })
+		if got := supplies.suppliesSince(blind.Cursor{}).Robots; len(got) != 1 || !got[0].Behind {
+			t.Errorf("the board has %+v, want r0 behind", got)
+		}
+	})
+}
