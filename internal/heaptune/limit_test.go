@@ -1,6 +1,8 @@
 package heaptune
 
 import (
+	"os"
+	"os/exec"
 	"runtime"
 	"runtime/debug"
 	"testing"
@@ -17,11 +19,20 @@ func TestSoftLimit(t *testing.T) {
 	}
 }
 
+// TuneCollector cannot be undone, so the test runs in a process of its own.
 func TestCollectorPausesAboveTheLimit(t *testing.T) {
+	const childVariable = "HEAPTUNE_TEST_CHILD"
+	if os.Getenv(childVariable) == "" {
+		child := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^"+t.Name()+"$")
+		child.Env = append(os.Environ(), childVariable+"=1", "GOMEMLIMIT=", "GOGC=100")
+		if output, err := child.CombinedOutput(); err != nil {
+			t.Fatalf("%v\n%s", err, output)
+		}
+		return
+	}
 	live := make([]byte, 64<<20)
 	debug.FreeOSMemory() // free pages above the limit lower the goal until they are released
-	limit := softLimit{configured: 16 << 20}
-	defer debug.SetMemoryLimit(debug.SetMemoryLimit(limit.limitFor(readMemory())))
+	TuneCollector(16 << 20)
 	var stats runtime.MemStats
 	runtime.ReadMemStats(&stats)
 	if room := int64(stats.NextGC) - int64(stats.HeapAlloc); room < minGrowth/2 {
