@@ -24,6 +24,9 @@ type edge struct {
 
 	rosters      map[api.BrokerID]*roster     // this broker's own, which is the source's, among them
 	excusedSince map[api.BrokerID]api.Instant // see OnAlive
+
+	fleetNames   fleetNames
+	countedFleet int // Fleet.Size at the last countStates
 }
 
 // Take takes what the source of a key, or its old edge, says to the edge of its

@@ -56,7 +56,7 @@ func (b *edge) hello(h *api.Hello) {
 	}
 	s, stayed := b.attach(h, birth, newest)
 	before := s.hash
-	fitting, excess := b.limitStates(s, h.Subscriptions)
+	fitting, excess := b.limitStates(s, h)
 	ended, put, tell := b.listed(s, fitting)
 	b.takeBelief(s, h, nums, stayed)
 	if b.resume(s, nums, before, change(before, ended, put)) { // the matcher gets the whole set

@@ -3,6 +3,8 @@ package overlay
 import (
 	"fmt"
 	"maps"
+	"math"
+	"slices"
 
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/overlay/internal/selector"
@@ -21,17 +23,23 @@ func (b *edge) stateLimit() int { return max(minStateLimit, statesPerSubscriptio
 
 // knownRobots returns the robots of all rosters that this edge has. It lists them only if they are counted.
 func (b *edge) knownRobots() selector.Fleet {
-	var names map[string]bool
-	fleet := selector.Fleet{Names: func(yield func(string) bool) {
-		if names == nil {
-			names = b.robotNames()
-		}
-		maps.Keys(names)(yield) // order does not matter
-	}}
+	var fleet selector.Fleet
 	for _, v := range b.rosters {
 		fleet.Size += len(v.present)
 	}
+	fleet.Names = func(yield func(string) bool) {
+		if b.fleetNames.size != fleet.Size {
+			b.fleetNames = fleetNames{names: b.robotNames(), size: fleet.Size}
+		}
+		maps.Keys(b.fleetNames.names)(yield) // order does not matter
+	}
 	return fleet
+}
+
+// fleetNames caches robotNames within a step, because a hello can count thousands of patterns.
+type fleetNames struct {
+	names map[string]bool
+	size  int // of the selector.Fleet
 }
 
 // robotNames returns each robot once. The roster of a failed broker still names those that others have taken over.
@@ -66,26 +74,32 @@ func (b *edge) statesFit(s *set, added *api.Subscription, old *sub) *protocol.Er
 	if old != nil && toChanges(old) {
 		more -= old.selector.Count(fleet)
 	}
-	switch {
-	case more <= 0:
+	if more <= 0 {
 		return nil
+	}
+	b.followFleet()
+	switch {
 	case (s.changes+1)*fleet.Size > b.stateLimit() && s.changeSelectors.Count(fleet)+more > b.stateLimit():
 		return b.tooManyStates()
-	case int64(more) > b.freeStates():
+	case int64(more) > b.roomForStates(s):
 		return b.noMemoryForStates()
 	}
 	return nil
 }
 
 // limitStates returns the first subscriptions of a hello whose states fit, and refusals of the others.
-// The session keeps the memory that its states already have.
-func (b *edge) limitStates(s *session, listed []*api.Subscription) (fitting []*api.Subscription, refused []protocol.Error) {
-	fleet := b.knownRobots()
-	held := s.changeSelectors.Count(fleet)
-	if q, _ := b.source.home(api.Key{Client: s.client, Session: s.birth, Source: b.cfg.ID}); q != nil {
-		held = max(held, q.members.changeSelectors.Count(fleet)) // it comes from another edge
+// Memory does not limit a hello that resumes a session: another edge, or a lost store, may have accepted its subscriptions.
+func (b *edge) limitStates(s *session, h *api.Hello) (fitting []*api.Subscription, refused []protocol.Error) {
+	listed := h.Subscriptions
+	if !slices.ContainsFunc(listed, func(sub *api.Subscription) bool { return sub.Trigger == protocol.TriggerChange }) {
+		return listed, nil
 	}
-	room := int64(held) + b.freeStates()
+	fleet := b.knownRobots()
+	room := int64(math.MaxInt64)
+	if !api.Resumes(h) {
+		b.followFleet()
+		room = b.roomForStates(s.set)
+	}
 	if most := len(listed) * fleet.Size; most <= b.stateLimit() && int64(most) <= room {
 		return listed, nil
 	}
@@ -136,4 +150,21 @@ func (b *edge) closeIfOutgrown(s *session) {
 		b.send(s.conn.id, refusal)
 		b.put(&api.Close{Conn: s.conn.id, Code: refusal.Code, Reason: refusal.Message})
 	}
+}
+
+// followFleet counts again if robots have come or gone, so that an admission does not rely on an old count.
+func (b *edge) followFleet() {
+	if b.countedFleet != b.fleet().Size {
+		b.countStates()
+	}
+}
+
+// countStates counts the states of each set that has changed, or whose fleet has.
+func (b *edge) countStates() {
+	fleet := b.fleet()
+	b.countedFleet = fleet.Size
+	for _, s := range b.order {
+		b.countSet(s.set, fleet, fleet.Size)
+	}
+	b.source.countFarStates(fleet)
 }

@@ -112,6 +112,7 @@ func (b *Broker) Step(now api.Instant, in api.Input) {
 	if !b.started {
 		return
 	}
+	b.edge.fleetNames = fleetNames{}
 	b.edge.renewAllowance()
 	b.passTime()
 	b.do(in)
@@ -243,6 +244,6 @@ func (b *Broker) passTime() {
 	}
 	b.source.forgetClaims()
 	b.source.forgetDeparted()
-	b.countStates()
+	b.edge.countStates()
 	b.tasks.Pass()
 }

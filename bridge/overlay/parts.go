@@ -3,6 +3,7 @@ package overlay
 import (
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/overlay/internal/network"
+	"callboard/bridge/overlay/internal/selector"
 	"callboard/subscribe/protocol"
 )
 
@@ -30,6 +31,7 @@ type edgeToSource interface {
 	refresh(*sequence)
 	unsubscribe(*sequence)
 	restart(*sequence)
+	countFarStates(selector.Fleet)
 
 	// Lookup and Register, of the robots that are read here.
 	canMatch(*sub) bool

@@ -258,6 +258,5 @@ func (b *Broker) start(in *api.Start) {
 			}
 		}
 	}
-	b.source.reportDeferred()
 	b.tasks.Start()
 }

@@ -148,7 +148,8 @@ type entry struct {
 	quiet     bool      // nothing was sent since the last refresh (A2)
 	sent      uint64    // the highest number that has gone to another broker
 
-	isDeferred bool // the matcher lacks its change subscriptions; see deferredQueue
+	isDeferred  bool   // its change subscriptions wait to be installed; see deferredQueue
+	deferredAsk uint64 // the value of asked after their install
 
 	// What was tested by a set before the matcher had it everywhere: it comes
 	// after all that was tested by the set before.
@@ -313,6 +314,7 @@ func (b *source) update(q *sequence, epoch api.Epoch, drop []string, put, tell [
 func (b *source) install(e *entry, whole bool, drop []string, put, tell []*sub) {
 	if e.isDeferred {
 		e.isDeferred = false
+		e.deferredAsk = e.asked + 1
 		put = withChangeSubscriptions(put, e.members)
 	}
 	b.putInstall(e, whole, drop, put, tell)

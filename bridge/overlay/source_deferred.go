@@ -2,14 +2,16 @@ package overlay
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"callboard/bridge/overlay/api"
+	"callboard/bridge/overlay/internal/selector"
 )
 
 // After a restart, the first readings produce every state again. With many states of absent clients,
 // that would delay the readings of present ones. So the matcher gets the change subscriptions of the
-// largest clients later, one client at a time, or as soon as that client returns.
+// largest clients later, one client at a time, or as soon as that client returns. The installer divides a large set.
 
 const (
 	startStates   = 50_000              // are installed at the start
@@ -20,6 +22,8 @@ const (
 type deferredQueue struct {
 	keys   []deferredKey
 	nextAt api.Instant
+
+	withoutGap []api.Handle // keys that were deferred, and have missed no reading yet
 }
 
 type deferredKey struct {
@@ -41,10 +45,11 @@ func (q *deferredQueue) pause(now api.Instant, states int) {
 
 // deferLargeSets chooses the restored keys of this edge that do not fit into startStates.
 func (b *source) deferLargeSets() {
+	fleet := selector.Fleet{Names: maps.Keys(b.claimed), Size: len(b.claimed)} // order does not matter
 	var keys []deferredKey
 	for _, e := range b.entries { // sorted below
 		if e.inbox != nil && !e.ended && e.members.changes > 0 {
-			keys = append(keys, deferredKey{e.handle, mostStates(e.members, len(b.claimed))})
+			keys = append(keys, deferredKey{e.handle, e.members.changeSelectors.Count(fleet)})
 		}
 	}
 	slices.SortFunc(keys, func(p, q deferredKey) int {
@@ -56,34 +61,32 @@ func (b *source) deferLargeSets() {
 		if total > startStates {
 			b.entries[key.handle].isDeferred = true
 			b.deferred.keys = append(b.deferred.keys, key)
+			b.deferred.withoutGap = append(b.deferred.withoutGap, key.handle)
 		}
 	}
 	b.deferred.pause(b.now, startStates)
 }
 
-// mostStates returns how many states a set can have for so many robots.
-func mostStates(s *set, robots int) (states int) {
-	for _, sub := range s.subs { // order does not matter
-		if !toChanges(sub) {
+// reportDeferred gives one gap to each key that will miss readings of a robot that has come up.
+// The gap precedes those readings, so a crash cannot hide the loss.
+func (b *source) reportDeferred(robot string) {
+	var withoutGap []api.Handle
+	for _, handle := range b.deferred.withoutGap {
+		e := b.entries[handle]
+		if e == nil || e.ended || !e.lacksDeferred() {
 			continue
 		}
-		if names := sub.selector.Names(); names != nil {
-			states += min(len(names), robots)
+		if e.members.wants(robot) {
+			b.giveUntestedGap(e)
 		} else {
-			states += robots
+			withoutGap = append(withoutGap, handle)
 		}
 	}
-	return states
+	b.deferred.withoutGap = withoutGap
 }
 
-// reportDeferred gives each deferred key a gap. It is stored before any reading, so a crash cannot hide the loss.
-func (b *source) reportDeferred() {
-	for _, key := range b.deferred.keys {
-		if e := b.entries[key.handle]; e != nil {
-			b.giveUntestedGap(e)
-		}
-	}
-}
+// lacksDeferred reports whether the matcher has yet to confirm the key's deferred subscriptions.
+func (e *entry) lacksDeferred() bool { return e.isDeferred || e.answered < e.deferredAsk }
 
 // installNextDeferred installs the next key's change subscriptions, if they are due.
 func (b *source) installNextDeferred() {

@@ -23,13 +23,17 @@ func siteSubscriptions() []*api.Subscription {
 }
 
 func storeOfAbsentClients(tb testing.TB, clients int) []api.Record {
+	return storeWith(tb, clients, siteSubscriptions())
+}
+
+func storeWith(tb testing.TB, clients int, subscriptions []*api.Subscription) []api.Record {
 	b := newBroker(tb, api.Config{ID: "b1"})
 	b.Step(1, &api.Start{})
 	for i := range 100 {
 		b.Step(1, &api.Advertise{Robot: fmt.Sprint("r", i)})
 	}
 	for i := range clients {
-		b.Step(2, &api.Hello{Conn: api.Conn(i + 1), Client: fmt.Sprint("c", i), Subscriptions: siteSubscriptions()})
+		b.Step(2, &api.Hello{Conn: api.Conn(i + 1), Client: fmt.Sprint("c", i), Subscriptions: subscriptions})
 	}
 	return slices.Clone(b.Records())
 }
@@ -63,12 +67,18 @@ func (s *restartedSite) completeSets() (count int) {
 	return count
 }
 
+func (s *restartedSite) bringUp(robot string) {
+	s.take(s.now, &api.Advertise{Robot: robot})
+	s.take(s.now, &api.RobotState{Robot: robot, State: protocol.RobotUp, Since: s.now})
+}
+
 func TestRestartDefersStatesOfAbsentClients(t *testing.T) {
 	const clients, atOnce = 12, 5
 	site := restartSite(t, storeOfAbsentClients(t, clients), &api.Start{})
 	if got := site.completeSets(); got != atOnce {
 		t.Fatalf("%d sets were installed at the start, expected %d", got, atOnce)
 	}
+	site.bringUp("r0")
 	for handle, e := range site.source.entries {
 		hasGap := !e.buf.Empty() && e.buf.Items[e.buf.Head].Gap()
 		if hasGap != (site.installed[handle] == 1) || site.installed[handle] == 0 {
@@ -114,12 +124,33 @@ func TestTakeoverDefersNothing(t *testing.T) {
 	}
 }
 
-// BenchmarkRestartWithAbsentClients restores a million states, and reports how many the first readings must produce.
-func BenchmarkRestartWithAbsentClients(b *testing.B) {
-	records := storeOfAbsentClients(b, 100)
-	states := 0
-	for b.Loop() {
-		states = restartSite(b, records, &api.Start{}).completeSets() * 100 * 100
+func TestPatternsCountOnlyTheirRobots(t *testing.T) {
+	site := restartSite(t, storeWith(t, 1, selectingEach("r%d?", 1000)), &api.Start{})
+	if got := site.installed[site.edge.sessions["c0"].local.handle]; got != 1000 {
+		t.Errorf("%d subscriptions were installed at the start, expected 1000", got)
 	}
-	b.ReportMetric(float64(states), "states/start")
+}
+
+func TestOnlyKeysThatMissReadingsGetAGap(t *testing.T) {
+	site := restartSite(t, storeOfAbsentClients(t, 8), &api.Start{})
+	for i, client := range []string{"c6", "c7"} {
+		session := site.edge.sessions[client].birth.String()
+		site.take(11, &api.Hello{Conn: api.Conn(i + 1), Client: client, Session: session, Subscriptions: siteSubscriptions()})
+	}
+	entryOf := func(client string) *entry { return site.source.entries[site.edge.sessions[client].local.handle] }
+	for confirmed := entryOf("c7"); confirmed.answered < confirmed.asked; {
+		site.take(12, &api.Installed{Handle: confirmed.handle, Set: confirmed.set})
+	}
+	if given := site.Stats().Given; given != 0 {
+		t.Errorf("%d gaps were given before a robot was up", given)
+	}
+	site.bringUp("r0")
+	site.bringUp("r1")
+	// c0 was not deferred, c5 still is, and the install of c6 is in flight.
+	for client, want := range map[string]uint64{"c0": 0, "c5": 1, "c6": 1, "c7": 0} {
+		if got := entryOf(client).buf.Last; got != want {
+			t.Errorf("%s has %d gaps, expected %d", client, got, want)
+		}
+	}
+	check(t, site.Broker)
 }

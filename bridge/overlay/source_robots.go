@@ -63,6 +63,9 @@ func (b *source) robotState(in *api.RobotState) {
 	if in.State != protocol.RobotOverflow && up == r.now.Up {
 		return
 	}
+	if up {
+		b.reportDeferred(r.name)
+	}
 	if up && b.newTurn { // others hear of the turn before its readings, however many robots there are
 		b.newTurn, b.newsAt, b.hastenAt = false, b.now, b.now
 	}

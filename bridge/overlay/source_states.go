@@ -6,6 +6,7 @@ import (
 
 	"callboard/bridge/overlay/api"
 	"callboard/bridge/overlay/internal/reconcile"
+	"callboard/bridge/overlay/internal/selector"
 	"callboard/subscribe/protocol"
 )
 
@@ -107,4 +108,13 @@ func (b *source) OnRecall(from api.BrokerID, ask *api.Recall) {
 		m.States = append(m.States, previous)
 	}
 	b.network.Route(from, m)
+}
+
+// countFarStates counts the keys whose edge is elsewhere. They have states only of this broker's robots.
+func (b *source) countFarStates(fleet selector.Fleet) {
+	for _, e := range b.entries { // order does not matter
+		if e.inbox == nil {
+			b.countSet(e.members, fleet, len(b.own.present))
+		}
+	}
 }

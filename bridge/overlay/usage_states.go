@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"callboard/bridge/overlay/api"
+	"callboard/bridge/overlay/internal/selector"
 	"callboard/subscribe/protocol"
 )
 
@@ -16,8 +17,14 @@ const stateShare = 4
 // stateCapacity returns how many states fit into their share of the memory.
 func (b *step) stateCapacity() int64 { return b.cfg.Memory / stateShare / stateMemory }
 
-// freeStates returns how many more states fit. A store, new robots and other edges can exceed the capacity.
-func (b *step) freeStates() int64 { return max(0, b.stateCapacity()-b.usage.states) }
+// statesOfAnySession are accepted even if the share is full, so that a new program can wait for a robot.
+const statesOfAnySession = sessionMemory / stateMemory
+
+// roomForStates returns how many more states a session's set may have. A store, new robots and
+// other edges can exceed the capacity.
+func (b *step) roomForStates(s *set) int64 {
+	return max(0, b.stateCapacity()-b.usage.states, statesOfAnySession-s.states)
+}
 
 func (b *step) noMemoryForStates() *protocol.Error {
 	return b.tooMuch(api.LimitMemory, fmt.Sprintf("this broker has memory for %d states, one for each change subscription and robot, and its clients have %d; "+
@@ -35,21 +42,9 @@ func (b *step) adjustStates(s *set, delta int) {
 	s.countedFleet = -1
 }
 
-// countStates counts the states of each set that has changed, or whose fleet has.
-func (b *Broker) countStates() {
-	fleet := b.fleet()
-	count := func(s *set, mostRobots int) {
-		if s.countedFleet != fleet.Size {
-			s.countedFleet = fleet.Size
-			b.setStates(s, int64(min(s.changeSelectors.Count(fleet), s.changes*mostRobots)))
-		}
-	}
-	for _, s := range b.edge.order {
-		count(s.set, fleet.Size)
-	}
-	for _, e := range b.source.entries { // order does not matter
-		if e.inbox == nil { // its edge is elsewhere, so it has states only of this broker's robots
-			count(e.members, len(b.source.own.present))
-		}
+func (b *step) countSet(s *set, fleet selector.Fleet, mostRobots int) {
+	if s.countedFleet != fleet.Size {
+		s.countedFleet = fleet.Size
+		b.setStates(s, int64(min(s.changeSelectors.Count(fleet), s.changes*mostRobots)))
 	}
 }

@@ -85,7 +85,75 @@ func TestStoredStatesAboveTheLimitOpen(t *testing.T) {
 	every := changeSubscription("every")
 	every.Trigger = protocol.TriggerEvery
 	expectRefusals(t, b, &api.Hello{Conn: 1, Client: "new", Subscriptions: append(changeSubscriptions(1), every)}, "s0")
-	expectRefusals(t, b, &api.Hello{Conn: 2, Client: "absent", Session: session, Subscriptions: changeSubscriptions(51)}, "s50")
+	expectRefusals(t, b, &api.Hello{Conn: 2, Client: "absent", Session: session, Subscriptions: stored})
+}
+
+func TestResumedSessionKeepsItsStatesAtAFullEdge(t *testing.T) {
+	accepted := changeSubscriptions(5)
+	for _, origin := range []api.BrokerID{"b1", "b2"} { // b1 has lost its store
+		first := newBroker(t, api.Config{ID: origin})
+		first.Step(1, &api.Start{})
+		first.Step(1, &api.Hello{Conn: 1, Client: "c", Subscriptions: accepted})
+
+		b := startWithRobots(t, memoryForTen, nil)
+		expectRefusals(t, b, &api.Hello{Conn: 1, Client: "large", Subscriptions: changeSubscriptions(10)})
+		expectRefusals(t, b, &api.Hello{Conn: 2, Client: "c", Session: first.edge.sessions["c"].birth.String(), Subscriptions: accepted})
+		expectRefusals(t, b, &api.Subscribe{Conn: 2, Subscription: changeSubscription("more")}, "more")
+	}
+}
+
+func TestStoredStatesCountBeforeTheFirstHeartbeat(t *testing.T) {
+	first := startWithRobots(t, memoryForTen, nil)
+	first.Step(first.now, &api.Hello{Conn: 1, Client: "absent", Subscriptions: changeSubscriptions(10)})
+	for _, in := range []api.Input{
+		&api.Hello{Conn: 2, Client: "new", Subscriptions: changeSubscriptions(1)},
+		&api.Subscribe{Conn: 1, Subscription: changeSubscription("s0")},
+	} {
+		b := restartSite(t, first.Records(), &api.Start{}).Broker
+		b.cfg.Memory = memoryForTen
+		expectRefusals(t, b, &api.Hello{Conn: 1, Client: "early"})
+		for i := range 100 {
+			b.Step(b.now, &api.Advertise{Robot: fmt.Sprint("r", i)})
+		}
+		expectRefusals(t, b, in, "s0")
+	}
+}
+
+// selectingEach returns change subscriptions, whose selectors are a format filled with 0, 1, and so on.
+func selectingEach(format string, count int) []*api.Subscription {
+	all := changeSubscriptions(count)
+	for i, subscription := range all {
+		subscription.Robots = []string{fmt.Sprintf(format, i)}
+	}
+	return all
+}
+
+func TestEachSessionHasAFewStates(t *testing.T) {
+	b := startWithRobots(t, memoryForTen, nil)
+	expectRefusals(t, b, &api.Hello{Conn: 1, Client: "large", Subscriptions: changeSubscriptions(10)})
+	small := selectingEach("r%d", 5)
+	expectRefusals(t, b, &api.Hello{Conn: 2, Client: "listing", Subscriptions: small}, "s4")
+	expectRefusals(t, b, &api.Hello{Conn: 3, Client: "subscribing"})
+	for _, subscription := range small[:4] {
+		expectRefusals(t, b, &api.Subscribe{Conn: 3, Subscription: subscription})
+	}
+	expectRefusals(t, b, &api.Subscribe{Conn: 3, Subscription: small[4]}, "s4")
+}
+
+func BenchmarkHelloWithManyPatterns(b *testing.B) {
+	patterns := selectingEach("r%d?", 10_000)
+	b.ReportAllocs()
+	for b.Loop() {
+		broker := newBroker(b, api.Config{ID: "b1"})
+		broker.Step(1, &api.Start{})
+		for i := range 1000 {
+			broker.Step(1, &api.Advertise{Robot: fmt.Sprint("r", i)})
+		}
+		broker.Step(2, &api.Hello{Conn: 1, Client: "c", Subscriptions: patterns})
+		if got := len(broker.edge.sessions["c"].subs); got != len(patterns) {
+			b.Fatalf("%d subscriptions were accepted", got)
+		}
+	}
 }
 
 func TestStatesOfOtherEdgesCountAtTheSource(t *testing.T) {
