@@ -35,6 +35,12 @@ type date struct {
 	after   int     // the number of the earliest reply that the reading can follow directly
 }
 
+// notAfter corrects the date of a stamp that was slightly ahead of the clock when it arrived.
+func (d date) notAfter(arrived float64) date {
+	d.taken = min(d.taken, arrived)
+	return d
+}
+
 func (all replies) last() reply { return all[len(all)-1] }
 
 func (all *replies) add(from, to, clock float64) {

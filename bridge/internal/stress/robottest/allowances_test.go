@@ -80,3 +80,12 @@ func (w *world) hiddenDelay(r *robot) (seconds float64) {
 	}
 	return seconds
 }
+
+// episodeError returns by how much the length of a recorded episode can be wrong. One with a for can
+// begin on one scanner's clock, and end on another's that has stepped back.
+func (w *world) episodeError() float64 {
+	if w.scanners == 1 || !w.clocks.scanner.isOwn || w.rules[obstacleRule].For == 0 {
+		return 0
+	}
+	return w.steppedBack()
+}

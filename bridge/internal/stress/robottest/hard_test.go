@@ -212,6 +212,7 @@ func TestHardSeeds(t *testing.T) {
 		seed      uint64
 		situation string
 	}{
+		{"Aimed", 576232427183, "a stamp that is ahead of the clock was not taken after it arrived"},
 		{"Clocks", 885189122457, "a step forward is a gap in a subscriber's window, which ends only by advancing stamps"},
 		{"Buttons", 885189123878, "a step forward is a gap in a subscriber's window, which ends only by advancing stamps"},
 		{"Clocks", 1861790476450, "a frozen clock steps forward, and a late scan with that stamp arrives just when it would be due"},
