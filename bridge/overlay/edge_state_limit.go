@@ -3,7 +3,6 @@ package overlay
 import (
 	"fmt"
 	"maps"
-	"math"
 	"slices"
 
 	"callboard/bridge/overlay/api"
@@ -88,17 +87,17 @@ func (b *edge) statesFit(s *set, added *api.Subscription, old *sub) *protocol.Er
 }
 
 // limitStates returns the first subscriptions of a hello whose states fit, and refusals of the others.
-// Memory does not limit a hello that resumes a session: another edge, or a lost store, may have accepted its subscriptions.
+// A hello that resumes a session has more room: another edge, or a lost store, may have accepted its subscriptions.
 func (b *edge) limitStates(s *session, h *api.Hello) (fitting []*api.Subscription, refused []protocol.Error) {
 	listed := h.Subscriptions
 	if !slices.ContainsFunc(listed, func(sub *api.Subscription) bool { return sub.Trigger == protocol.TriggerChange }) {
 		return listed, nil
 	}
 	fleet := b.knownRobots()
-	room := int64(math.MaxInt64)
-	if !api.Resumes(h) {
-		b.followFleet()
-		room = b.roomForStates(s.set)
+	b.followFleet()
+	room := b.roomForStates(s.set)
+	if api.Resumes(h) {
+		room = int64(s.set.changeSelectors.Count(fleet)) + max(room, resumedShares*b.stateCapacity()-b.usage.states)
 	}
 	if most := len(listed) * fleet.Size; most <= b.stateLimit() && int64(most) <= room {
 		return listed, nil

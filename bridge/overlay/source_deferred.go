@@ -11,7 +11,7 @@ import (
 
 // After a restart, the first readings produce every state again. With many states of absent clients,
 // that would delay the readings of present ones. So the matcher gets the change subscriptions of the
-// largest clients later, one client at a time, or as soon as that client returns. The installer divides a large set.
+// largest clients later, one client at a time, or as soon as that client returns.
 
 const (
 	startStates   = 50_000              // are installed at the start

@@ -14,6 +14,9 @@ import (
 // stateShare divides Config.Memory.
 const stateShare = 4
 
+// resumedShares is how many such shares the sessions that arrive with their subscriptions can fill.
+const resumedShares = 2
+
 // stateCapacity returns how many states fit into their share of the memory.
 func (b *step) stateCapacity() int64 { return b.cfg.Memory / stateShare / stateMemory }
 

@@ -86,6 +86,8 @@ func TestStoredStatesAboveTheLimitOpen(t *testing.T) {
 	every.Trigger = protocol.TriggerEvery
 	expectRefusals(t, b, &api.Hello{Conn: 1, Client: "new", Subscriptions: append(changeSubscriptions(1), every)}, "s0")
 	expectRefusals(t, b, &api.Hello{Conn: 2, Client: "absent", Session: session, Subscriptions: stored})
+	expectRefusals(t, b, &api.Disconnected{Conn: 2})
+	expectRefusals(t, b, &api.Hello{Conn: 3, Client: "absent", Session: session, Subscriptions: changeSubscriptions(51)}, "s50")
 }
 
 func TestResumedSessionKeepsItsStatesAtAFullEdge(t *testing.T) {
