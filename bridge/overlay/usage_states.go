@@ -30,7 +30,8 @@ func (b *step) roomForStates(s *set) int64 {
 }
 
 func (b *step) noMemoryForStates() *protocol.Error {
-	return b.tooMuch(api.LimitMemory, fmt.Sprintf("this broker has memory for %d states, one for each change subscription and robot, and its clients have %d; "+
+	return b.tooMuch(api.LimitMemory, fmt.Sprintf("this broker has memory for %d states, one for each robot of a change subscription or wait, and its clients, "+
+		"including absent ones, leave too few: they have %d; "+
 		"select fewer robots, unsubscribe, attach to another broker, or raise limits.memory", b.stateCapacity(), b.usage.states))
 }
 

@@ -64,7 +64,7 @@ class Redirect(unittest.IsolatedAsyncioTestCase):
             return serve(lambda socket: socket.wait_closed(), "127.0.0.1", 0, subprotocols=["callboard.v1"], process_request=redirect)
 
         async with listen() as first, listen() as second:
-            for location in "/other", f"ws://127.0.0.1:{second.sockets[0].getsockname()[1]}/other":
+            for location in "/other", f"ws://127.0.0.1:{second.sockets[0].getsockname()[1]}/other":  # noqa: B007 (the servers read it)
                 with self.assertRaisesRegex(CallboardError, "HTTP 307"):
                     await connect(f"ws://127.0.0.1:{first.sockets[0].getsockname()[1]}/ws")
         self.assertEqual(paths, ["/ws", "/ws"])
