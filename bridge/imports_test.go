@@ -170,6 +170,8 @@ var wallClock = map[string]string{
 	"player/server/server.go":                                "the time that replies tell",
 	"cmd/callboard/internal/demo/patrol.go":                  "told: the time of a coverage",
 	"cmd/callboard/internal/bench/lan/peer_linux.go":         "from one process to another",
+	"internal/testing/brokertest/rules.go":                   "the stamps of robots in tests",
+	"bridge/benchtest/fleet.go":                              "the clock that the robots of benchmarks report",
 	"internal/testing/brokertest/puppets.go":                 "the stamps of robots in tests",
 	"bridge/benchtest/arrival.go":                            "beside the kernel's stamp of a frame, which is of the wall clock",
 }

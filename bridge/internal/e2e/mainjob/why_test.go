@@ -55,7 +55,7 @@ func TestWhyEvaluatesALateScanner(t *testing.T) {
 		time.Sleep(4 * time.Second)
 		robot.DelayLastLaser(time.Second)
 		time.Sleep(5 * time.Second)
-		expectWhy(r, broker, "laser.min > 0", `"summary":"true"`)
+		expectWhy(r, broker, "laser.min > 0", `"summary":"true, but blind: laser:0 is stale`)
 	})
 }
 
