@@ -84,11 +84,11 @@ func TestScannerThatHasAlwaysBeenBehind(t *testing.T) {
 			expect := func(step string, speed float64, warns bool) {
 				sleep(recoveryTime)
 				listed := listRobots(w)
-				if r.truth().speed != speed || strings.Contains(listed, "is steadily 2.4 s behind") != warns {
+				if r.truth().speed != speed || strings.Contains(listed, "is stale, because it is 2.4 s behind") != warns {
 					t.Errorf("ROS %v, %s: %s\n%s", isROS, step, w.why(r).Summary, listed)
 				}
 			}
-			expect("undeclared", cruise, true)
+			expect("undeclared", stands, true)
 			w.reload("[robot.r0]", "[robot.r0]\ndevice.laser.clock = 'own'")
 			expect("its own clock", cruise, false)
 			w.reload("'own'", "'server'")
