@@ -71,6 +71,14 @@ func (d *downloads) take() (files []string, bytes int) {
 	return files, bytes
 }
 
+// newUnmarkedProxy adds no X-Forwarded-For, which a broker without tokens would refuse.
+func newUnmarkedProxy(target *url.URL) *httputil.ReverseProxy {
+	return &httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) {
+		r.SetURL(target)
+		r.Out.Host = r.In.Host
+	}}
+}
+
 // testVisitSize visits the binary's demo twice, under a path prefix.
 func testVisitSize(t *testing.T, chromium context.Context) {
 	demo, err := url.Parse(command(t, built(t), 1, "demo", "--listen", "127.0.0.1:0", "--player-port", "0")[0])
@@ -78,7 +86,7 @@ func testVisitSize(t *testing.T, chromium context.Context) {
 		t.Fatal(err)
 	}
 	var counted downloads
-	proxy := httputil.NewSingleHostReverseProxy(demo)
+	proxy := newUnmarkedProxy(demo)
 	proxy.ModifyResponse = counted.count
 	link := httptest.NewServer(http.StripPrefix("/robots", proxy))
 	t.Cleanup(link.Close)

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
-	"net/http/httputil"
 	"net/url"
 	"path/filepath"
 	"sync"
@@ -72,7 +71,7 @@ func (v *viewerProxy) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	isHeld := r.URL.Path == v.heldPath
 	v.mu.Unlock()
 	if !isHeld {
-		httputil.NewSingleHostReverseProxy(target).ServeHTTP(w, r)
+		newUnmarkedProxy(target).ServeHTTP(w, r)
 		return
 	}
 	<-v.refusal
