@@ -94,7 +94,7 @@ func TestReleasedRecords(t *testing.T) {
 			broker.Stop()
 		}
 		for _, side := range d.sides {
-			if diff := cmp.Diff(want, partsOf(d.storedValues(side))); diff != "" {
+			if diff := cmp.Diff(want, withoutDelays(partsOf(d.storedValues(side)))); diff != "" {
 				t.Errorf("records in %s (-release +now):\n%s", side, diff)
 			}
 		}

@@ -22,6 +22,8 @@ import (
 
 // Config describes a Bridge. The zero value is a ROS 1 bridge with the default capabilities.
 type Config struct {
+	ClockLead time.Duration // of its receive times over the wall clock
+
 	ROS2         bool     // it uses CDR and the subprotocol of version 3
 	Capabilities []string // nil: clientPublish and connectionGraph
 	TLS          bool
@@ -151,7 +153,7 @@ func (b *Bridge) takeText(c *client, frame []byte) {
 	for _, s := range o.Subscriptions {
 		c.subscriptions[s.ID] = s.ChannelID
 		for _, data := range b.latched[s.ChannelID] {
-			b.deliver(c, s.ID, time.Now().UnixNano(), data)
+			b.deliver(c, s.ID, time.Now().Add(b.config.ClockLead).UnixNano(), data)
 		}
 	}
 	for _, id := range o.SubscriptionIDs {
@@ -223,7 +225,9 @@ func (b *Bridge) idOf(topic string) uint32 {
 }
 
 // Publish sends a message to the subscribers of each of the topic's types, as received now.
-func (b *Bridge) Publish(topic string, data []byte) { b.PublishAt(topic, time.Now().UnixNano(), data) }
+func (b *Bridge) Publish(topic string, data []byte) {
+	b.PublishAt(topic, time.Now().Add(b.config.ClockLead).UnixNano(), data)
+}
 
 // PublishAt is Publish with a receive time in ns.
 func (b *Bridge) PublishAt(topic string, received int64, data []byte) {

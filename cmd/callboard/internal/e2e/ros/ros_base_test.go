@@ -57,6 +57,7 @@ type baseState struct {
 func newLossyBase(t *testing.T, config roslivetest.Config, twistType string, listedTypes ...string) *lossyBase {
 	b := &lossyBase{t: t, baseState: baseState{twistType: twistType}}
 	config.Published = b.receive
+	config.ClockLead = time.Duration(baseClock) // the bridge runs on the robot
 	b.Bridge = roslivetest.New(rig.Of(t), config)
 	b.Advertise("/odom", "nav_msgs/Odometry")
 	b.Advertise("/scan", "sensor_msgs/LaserScan")

@@ -227,6 +227,10 @@ func TestROSClipWithTopicOfAnotherRobot(t *testing.T) {
 	}
 }
 
+func ownSpeedClock(robot, topic string) string {
+	return fmt.Sprintf("[robot.%s]\ntopic.%q.clock = \"own\"\n", robot, topic)
+}
+
 // A stamp that falls behind shows a delay, whatever the other robot's clock says.
 func TestROSLateTopicOfAnotherRobot(t *testing.T) {
 	for _, ahead := range []time.Duration{0, 8 * time.Second, -8 * time.Second} {
@@ -243,6 +247,9 @@ func TestROSLateTopicOfAnotherRobot(t *testing.T) {
 					return append(recipeHeader(stamp+int64(ahead)-delay.Load()), make([]byte, 48)...)
 				})
 				rule := limitWhen(`topic("/r2/speed").twist.linear.x > 1 || laser.min < 0.5`) + "robots = [\"r1\"]\n"
+				if ahead != 0 {
+					rule += ownSpeedClock("r1", "/r2/speed")
+				}
 				b := r.Serve("a", r.Address(), bridgeTable(ros, rule))
 				b.GuardIs("clear")
 				withRate := sent.Load() + 20
@@ -271,7 +278,7 @@ func TestROSFrozenTopicStaysStale(t *testing.T) {
 			sent.Add(1)
 			return append(recipeHeader(cmp.Or(frozenAt.Load(), stamp)-int64(59*time.Second)), make([]byte, 48)...)
 		})
-		b := r.Serve("a", r.Address(), bridgeTable(ros, "robot = \"r0\"\n"+limitWhen(`topic("speed").twist.linear.x > 1`)))
+		b := r.Serve("a", r.Address(), bridgeTable(ros, "robot = \"r0\"\n"+limitWhen(`topic("speed").twist.linear.x > 1`)+ownSpeedClock("r0", "speed")))
 		b.GuardIs("clear")
 		withRate := sent.Load() + 20
 		commandtest.Until(t, "the topic has a rate", func() bool { return sent.Load() > withRate })
@@ -296,7 +303,7 @@ func TestROSTopicWhoseClockStepsBackIsStaleUntilForget(t *testing.T) {
 			sent.Add(1)
 			return append(recipeHeader(stamp-step.Load()), make([]byte, 48)...)
 		})
-		b := r.Serve("a", r.Address(), bridgeTable(ros, "robot = \"r0\"\n"+limitWhen(`topic("speed").twist.linear.x > 1`)))
+		b := r.Serve("a", r.Address(), bridgeTable(ros, "robot = \"r0\"\n"+limitWhen(`topic("speed").twist.linear.x > 1`)+ownSpeedClock("r0", "speed")))
 		b.GuardIs("clear")
 		withRate := sent.Load() + 20
 		commandtest.Until(t, "the topic has a rate", func() bool { return sent.Load() > withRate })
@@ -322,7 +329,7 @@ func TestROSTopicOfARobotThatStartsLater(t *testing.T) {
 			return append(recipeHeader(stamp+int64(3*time.Second)), make([]byte, 48)...)
 		})
 		tokens := r.Token("admin") + r.Token("only-r1") + "robots = [\"r1\"]\n"
-		b := r.Serve("a", r.Address(), tokens+bridgeTable(ros, limitWhen(`topic("/r2/busy").data || topic("/r2/speed").twist.linear.x > 1`)+"robots = [\"r1\"]\n"))
+		b := r.Serve("a", r.Address(), tokens+bridgeTable(ros, limitWhen(`topic("/r2/busy").data || topic("/r2/speed").twist.linear.x > 1`)+"robots = [\"r1\"]\n"+ownSpeedClock("r1", "/r2/speed")))
 		restricted := b.Client("only-r1")
 		restricted.Subscribe("busy", "r1", `topic("/r2/busy").data`)
 		commandtest.Until(t, "the topic is read", func() bool { return ros.Subscribed("/r2/busy") })
