@@ -48,7 +48,7 @@ limit = { speed = 0 }
 			if sent%2 == 0 {
 				status = append([]byte{byte(motorLevel.Load())}, recipeString("motor")...)
 			}
-			return slices.Concat(recipeHeader(stamp), []byte{1, 0, 0, 0}, status, make([]byte, 12))
+			return slices.Concat(recipeHeader(stamp+baseClock), []byte{1, 0, 0, 0}, status, make([]byte, 12))
 		})
 		d.base.change(func(s *baseState) { s.input = -0.25 })
 		d.base.awaitSpeed(-0.25)
