@@ -78,7 +78,7 @@ limit = { speed = 0 }
 			if step == 2 {
 				status = append([]byte{2}, recipeString("motor")...)
 			}
-			d.base.Publish("/diagnostics", slices.Concat(recipeHeader(time.Now().UnixNano()), []byte{1, 0, 0, 0}, status, make([]byte, 12)))
+			d.base.Publish("/diagnostics", slices.Concat(recipeHeader(time.Now().UnixNano()+baseClock), []byte{1, 0, 0, 0}, status, make([]byte, 12)))
 			d.base.keepsSpeed(0, 3)
 		}
 	})
@@ -117,7 +117,7 @@ limit = { speed = 0 }
 			pose := make([]byte, 8*(7+36))
 			binary.LittleEndian.PutUint64(pose[8*6:], math.Float64bits(1))
 			binary.LittleEndian.PutUint64(pose[8*7:], math.Float64bits(variance))
-			d.base.Publish("/amcl_pose", append(recipeHeader(time.Now().UnixNano()), pose...))
+			d.base.Publish("/amcl_pose", append(recipeHeader(time.Now().UnixNano()+baseClock), pose...))
 		}
 		commandtest.Until(t, "the pose is read", func() bool { return d.base.Subscribed("/amcl_pose") })
 		ticks := time.Tick(50 * time.Millisecond)
