@@ -1,7 +1,6 @@
 package lan
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"net"
@@ -56,7 +55,7 @@ func notifier(links *link.Links) sendFunc {
 	hit, sent := api.KeyHit{Key: api.Key{Client: "client", Source: senderID}}, 0
 	return func(message []byte, more bool) {
 		hit.Seq++
-		reading := &api.Reading{Robot: "r0", Interface: "laser", JSON: bytes.Clone(message)}
+		reading := &api.Reading{Robot: "r0", Interface: "laser", JSON: append([]byte{'['}, message...)} // so that it looks neither packed nor like CBOR
 		frame.Messages = []api.Message{&api.NotifyMessage{Reading: reading, Hits: []api.KeyHit{hit}}}
 		links.Send(&frame)
 		if sent += len(message); more && sent >= lookEvery {
@@ -69,7 +68,7 @@ func notifier(links *link.Links) sendFunc {
 // Frame implements link.Handler.
 func (p *peer) Frame(_ api.BrokerID, _ uint64, messages []api.Message) {
 	for _, m := range messages {
-		p.deliver(m.(*api.NotifyMessage).Reading.JSON)
+		p.deliver(m.(*api.NotifyMessage).Reading.JSON[1:])
 	}
 }
 
